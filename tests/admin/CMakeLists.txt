@@ -1,5 +1,5 @@
 # Also for the tests of whole nodes.
-add_library(http_connection STATIC support/http_connection.cc)
+add_library(http_connection STATIC http_connection.cc)
 target_link_libraries(http_connection PUBLIC kvbus_base)
 target_include_directories(http_connection PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 

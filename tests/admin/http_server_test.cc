@@ -18,7 +18,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "admin/support/http_connection.h"
+#include "admin/http_connection.h"
 #include "base/check.h"
 #include "base/version.h"
 #include "bus/support/await.h"

@@ -14,8 +14,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "admin/http_connection.h"
 #include "admin/http_server.h"
-#include "admin/support/http_connection.h"
 #include "bus/support/reserved_port.h"
 
 namespace kvbus::admin::test {

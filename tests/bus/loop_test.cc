@@ -10,7 +10,7 @@
 #include "bus/support/client_socket.h"
 #include "bus/support/raw_connection.h"
 #include "bus/support/test_node.h"
-#include "support/speed.h"
+#include "speed.h"
 
 namespace kvbus::bus::test {
 namespace {

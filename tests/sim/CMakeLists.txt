@@ -7,10 +7,10 @@ add_library(sim STATIC
   act.cc agreement.cc campaign.cc candidate.cc client.cc client_connections.cc cluster.cc committed.cc disk.cc draw_plan.cc faults.cc
   kept_plans.cc ledger.cc ledger_locks.cc ledger_reads.cc ledger_time.cc ledger_writes.cc liveness.cc lost_member.cc mutant_trial.cc network.cc options.cc perform.cc plan.cc progress.cc
   replica.cc report.cc run.cc shared_state.cc shrink.cc shrink_by_running.cc snapshot_store.cc step_checker.cc traps.cc users.cc watch_check.cc watcher.cc workers.cc workload.cc
-  world.cc founding/old_copies.cc founding/second_founding.cc locks/claimant.cc ${oracle}/describe.cc ${oracle}/difference.cc ${oracle}/random_auth.cc ${oracle}/random_commands.cc
+  world.cc founding/old_copies.cc founding/second_founding.cc claimant.cc ${oracle}/describe.cc ${oracle}/difference.cc ${oracle}/random_auth.cc ${oracle}/random_commands.cc
   ${oracle}/reference_auth.cc ${oracle}/reference_machine.cc ${oracle}/reference_time.cc
   ${oracle}/reference_condition.cc ${oracle}/reference_permissions.cc ${oracle}/reference_range.cc ${scenario}/checker.cc ${scenario}/memory_disk.cc
-  ${scenario}/witness_checker.cc witnesses/witness_faults.cc)
+  ${scenario}/witness_checker.cc witness_faults.cc)
 target_link_libraries(sim PUBLIC kvbus_node_simulated kvbus_client_core_simulated linearizability
                           PRIVATE CLI11::CLI11 fmt::fmt)
 target_include_directories(sim PUBLIC ${PROJECT_SOURCE_DIR}/tests)

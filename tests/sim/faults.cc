@@ -13,7 +13,7 @@
 #include "sim/key_range.h"
 #include "sim/lost_member.h"
 #include "sim/members.h"
-#include "sim/witnesses/witness_faults.h"
+#include "sim/witness_faults.h"
 #include "wire/log_record.h"
 
 namespace kvbus::sim {

@@ -12,7 +12,7 @@
 #include "scenario/violation.h"
 #include "sim/lost_member.h"
 #include "sim/members.h"
-#include "sim/witnesses/witness_faults.h"
+#include "sim/witness_faults.h"
 
 namespace kvbus::sim {
 namespace {

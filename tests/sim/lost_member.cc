@@ -10,7 +10,7 @@
 
 #include "raft/membership.h"
 #include "sim/members.h"
-#include "sim/witnesses/witness_faults.h"
+#include "sim/witness_faults.h"
 
 namespace kvbus::sim {
 namespace {

@@ -136,7 +136,7 @@ struct Plan {
 
     std::uint64_t watchers = 0;
     std::uint64_t candidates = 0;  // for locks; there must be clients that ask for them
-    std::uint64_t claimants = 0;   // the same, but they repeat their calls elsewhere (locks/claimant.h)
+    std::uint64_t claimants = 0;   // the same, but they repeat their calls elsewhere (claimant.h)
     std::uint64_t users = 0;       // clients with keys (sim/users.h); with any, the nodes have keys too
 
     std::uint64_t lease_ttl_us_min = 2'000'000;  // machine::Limits

@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <deque>
 
+#include "sim/claimant.h"
 #include "sim/cluster.h"
 #include "sim/faults.h"
-#include "sim/locks/claimant.h"
 #include "sim/plan.h"
 #include "sim/users.h"
 

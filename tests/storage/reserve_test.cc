@@ -1,4 +1,5 @@
-// The space that is kept for the log. That it helps shows in tests/system/trouble/full_disk_test.cc.
+// The space that is kept for the log. That it helps shows in
+// tests/system/environment_faults/full_disk_test.cc.
 #include "storage/space/reserve.h"
 
 #include <filesystem>

@@ -73,7 +73,7 @@ kvbus_test(system_test
   SOURCES system_test.cc backup_test.cc command_line_test.cc cluster_test.cc damage_test.cc dev_test.cc disk_full_test.cc garbage_test.cc huge_pages_test.cc
           harness_test.cc kvctl_data_test.cc kvctl_history_test.cc kvctl_lease_test.cc kvctl_lock_test.cc kvctl_repl_test.cc kvctl_test.cc
           kvctl_watch_test.cc library_test.cc lost_disk_test.cc membership_test.cc memory_limit_test.cc quorum_test.cc raw_client_test.cc refusal_test.cc snapshot_test.cc verification_test.cc
-          portability/overrides_test.cc
+          packages/overrides_test.cc
   LINKS system_harness kvbus_storage LABEL system-core)
 target_compile_definitions(system_test
   PRIVATE KVBUS_TEST_PYTHON="${debian_python}" KVBUS_TEST_SCRIPTS="${CMAKE_CURRENT_SOURCE_DIR}"
@@ -88,30 +88,30 @@ foreach(function accept4 recv crypto_box_open)
 endforeach()
 kvbus_test(recipes_test SOURCES system_test.cc recipes/cache_test.cc recipes/future_test.cc recipes/lock_test.cc recipes/transaction_test.cc
   LINKS system_harness THREADS)
-kvbus_python_test(bundled_loader system-core -m unittest portability.loader_test)
+kvbus_python_test(bundled_loader system-core -m unittest packages.loader_test)
 kvbus_python_test(etcd_member_core system-core -m unittest etcd_member.core_test)
 kvbus_python_test(dev_etcd system-core -m unittest etcd_api.dev_test)
 kvbus_python_test(python_fixture system-core -m unittest harness.cluster_test)
 
-# What stands around a node misbehaves. A library of trouble/preload takes the place of some system calls in the nodes
-# that a test starts with it (trouble/preload.h).
-file(GLOB trouble_tests CONFIGURE_DEPENDS trouble/*_test.cc)
-file(GLOB preload_sources CONFIGURE_DEPENDS trouble/preload/*.cc)
-kvbus_test(trouble_test
-  SOURCES system_test.cc trouble/preload.cc ${trouble_tests} endurance/crowd.cc longevity/figures.cc ../bus/support/raw_connection.cc
+# What stands around a node misbehaves. A library of environment_faults/preload takes the place of some system calls in the nodes
+# that a test starts with it (environment_faults/preload.h).
+file(GLOB environment_faults_tests CONFIGURE_DEPENDS environment_faults/*_test.cc)
+file(GLOB preload_sources CONFIGURE_DEPENDS environment_faults/preload/*.cc)
+kvbus_test(environment_faults_test
+  SOURCES system_test.cc environment_faults/preload.cc ${environment_faults_tests} endurance/crowd.cc longevity/figures.cc ../bus/support/raw_connection.cc
   LINKS system_harness http_connection)
 foreach(source ${preload_sources})
   get_filename_component(name ${source} NAME_WE)
   add_library(preload_${name} MODULE ${source})
   target_link_libraries(preload_${name} PRIVATE ${CMAKE_DL_LIBS})
-  add_dependencies(trouble_test preload_${name})
+  add_dependencies(environment_faults_test preload_${name})
 endforeach()
-target_compile_definitions(trouble_test
+target_compile_definitions(environment_faults_test
   PRIVATE KVBUS_TEST_PYTHON="${debian_python}" KVBUS_TEST_SCRIPTS="${CMAKE_CURRENT_SOURCE_DIR}"
           KVBUS_TEST_PRELOADS="${CMAKE_CURRENT_BINARY_DIR}")
 
 add_executable(endurance_test
-  endurance/crowd.cc endurance/load.cc endurance/main.cc endurance/trouble.cc longevity/figures.cc trouble/preload.cc
+  endurance/crowd.cc endurance/load.cc endurance/main.cc endurance/trouble.cc longevity/figures.cc environment_faults/preload.cc
   ../bus/support/raw_connection.cc ${PROJECT_SOURCE_DIR}/src/process/open_files.cc)
 target_link_libraries(endurance_test PRIVATE system_harness CLI11::CLI11)
 target_compile_definitions(endurance_test PRIVATE KVBUS_TEST_PRELOADS="${CMAKE_CURRENT_BINARY_DIR}")
@@ -155,48 +155,50 @@ kvbus_python_test(manual_procedures system-manual -m unittest manual.procedures_
 kvbus_python_test(manual_procedures_etcd system-manual -m unittest manual.procedures_test.KvbusEtcd FIXTURES etcd recent_release)
 
 kvbus_python_test(kvbench_test system kvbench_test.py $<TARGET_FILE_DIR:kvbench>)
-kvbus_python_test(everyday_test system -m unittest everyday.data_test everyday.scripts_test everyday.terminal_test FIXTURES etcd)
-foreach(part revert browse contexts)
-  kvbus_python_test(everyday_${part} system -m unittest everyday.${part}_test)
+kvbus_python_test(kvctl_commands system -m unittest kvctl.data_test kvctl.scripts_test kvctl.terminal_test FIXTURES etcd)
+foreach(part browse contexts)
+  kvbus_python_test(kvctl_${part} system -m unittest kvctl.${part}_test)
+endforeach()
+foreach(part connections selection url_cluster url_commands)
+  kvbus_python_test(kvctl_${part} system -m unittest kvctl.${part}_test FIXTURES etcd)
 endforeach()
 foreach(part longest_keys edges sharing console)
   kvbus_python_test(limits_${part} system -m unittest limits.${part}_test)
 endforeach()
 kvbus_python_test(limits_crowds system-memory -m unittest limits.crowds_test)
 kvbus_python_test(console_server system -m unittest console.server_test)
-kvbus_python_test(values_commands system -m unittest values.commands_test)
+kvbus_python_test(decoding_commands system -m unittest decoding.commands_test)
 kvbus_python_test(security_renewal system -m unittest security.renewal_test.Renewal)
 foreach(part keys strangers)
   kvbus_python_test(security_${part} system -m unittest security.${part}_test)
 endforeach()
-foreach(part api trouble moving local_reads in_process)
+foreach(part access client_certificates lockout restart rules verifier)
+  kvbus_python_test(security_${part} system -m unittest security.${part}_test FIXTURES etcd)
+endforeach()
+kvbus_python_test(security_verifier_control system-differential -m unittest security.verifier_control_test FIXTURES etcd)
+foreach(part addresses api continuity crowd failures faulty_clients in_process inputs local_reads watches)
   kvbus_python_test(etcd_${part} system -m unittest etcd_api.${part}_test FIXTURES etcd)
 endforeach()
-foreach(part locks history timing)
-  kvbus_python_test(guarantees_${part} system -m unittest guarantees.${part}_test FIXTURES etcd)
-endforeach()
-foreach(part lifecycle members peer_tls users metrics threads memory restore addresses settings)
+foreach(part lifecycle members peer_tls users metrics threads memory addresses settings locks timing revisions integrations)
   kvbus_python_test(etcd_member_${part} system -m unittest etcd_member.${part}_test FIXTURES etcd)
 endforeach()
-foreach(part commands cluster selection)
-  kvbus_python_test(client_url_${part} system -m unittest client_url.${part}_test FIXTURES etcd)
-endforeach()
-foreach(part live failures users members stopping)
+foreach(part live failures users members stopping snapshot takeover)
   kvbus_python_test(migration_${part} system -m unittest migration.${part}_test FIXTURES etcd)
 endforeach()
 set(large_replies Memory Budget Ranges Writes Stop)
-list(TRANSFORM large_replies PREPEND etcd_api.large_replies_test.)
-kvbus_python_test(etcd_large_replies system -m unittest ${large_replies})
-kvbus_python_test(etcd_huge_replies system-memory -m unittest etcd_api.large_replies_test.HugeReplies)
-set_tests_properties(etcd_huge_replies PROPERTIES RUN_SERIAL ON)
-foreach(part seeing settings backups)
-  kvbus_python_test(operating_${part} system -m unittest operating.${part}_test)
+list(TRANSFORM large_replies PREPEND large_replies.api_test.)
+kvbus_python_test(large_replies_api system -m unittest ${large_replies})
+kvbus_python_test(large_replies_huge system-memory -m unittest large_replies.api_test.HugeReplies)
+set_tests_properties(large_replies_huge PROPERTIES RUN_SERIAL ON)
+foreach(part monitoring settings)
+  kvbus_python_test(kvd_${part} system -m unittest kvd.${part}_test)
 endforeach()
-kvbus_python_test(operating_large_backups system-memory -m unittest operating.large_backups_test FIXTURES etcd)
+foreach(part exports restore)
+  kvbus_python_test(backups_${part} system -m unittest backups.${part}_test FIXTURES etcd)
+endforeach()
+kvbus_python_test(backups_scheduled system -m unittest backups.scheduled_test)
+kvbus_python_test(backups_memory system-memory -m unittest backups.memory_test FIXTURES etcd)
 add_dependencies(tests_system-memory product)
-foreach(part access addresses certificates continuity crowd failures inputs lockout watches)
-  kvbus_python_test(deployment_${part} system -m unittest deployment.${part}_test FIXTURES etcd)
-endforeach()
 
 kvbus_python_test(blackbox_checks system -m unittest blackbox.checks_test)
 add_test(NAME blackbox COMMAND ${debian_python} -B -m blackbox.run --seed 1 --programs $<TARGET_FILE_DIR:kvd>
@@ -221,7 +223,7 @@ foreach(condition rtt1000 rtt300 rtt120 no_quorum slow_disk repeats memory ipv6 
   set_property(TEST conditions_${condition}_fixture APPEND PROPERTY ENVIRONMENT KVBUS_TEST_CONDITION=${condition})
 endforeach()
 set_tests_properties(conditions_rtt120_KvbusEtcd_3 PROPERTIES LABELS system)
-kvbus_python_test(guarantees_outage system-conditions -m unittest guarantees.outage_test FIXTURES etcd)
+kvbus_python_test(etcd_member_lock_outage system-conditions -m unittest etcd_member.lock_outage_test FIXTURES etcd)
 add_custom_target(tests_system-conditions)
 add_dependencies(tests_system-conditions product preload_slow_disk)
 
@@ -243,10 +245,16 @@ foreach(part configurations guides bitnami kubespray statefulset)
   kvbus_python_test(etcd_deployments_${part}_control ${arguments})
   set_property(TEST etcd_deployments_${part}_control APPEND PROPERTY ENVIRONMENT KVBUS_TEST_SERVER=etcd)
 endforeach()
-kvbus_python_test(values_kubernetes system-deployments -m unittest values.kubernetes_test FIXTURES reference)
+kvbus_python_test(decoding_kubernetes system-deployments -m unittest decoding.kubernetes_test FIXTURES reference)
 # The first of these installs kube-apiserver.
-set_tests_properties(etcd_deployments_guides etcd_deployments_guides_control values_kubernetes PROPERTIES RESOURCE_LOCK kubernetes TIMEOUT 1800)
+set_tests_properties(etcd_deployments_guides etcd_deployments_guides_control decoding_kubernetes PROPERTIES RESOURCE_LOCK kubernetes TIMEOUT 1800)
 kvbus_python_test(etcd_member_compaction system-deployments -m unittest etcd_member.compaction_test FIXTURES etcd)
+kvbus_python_test(etcd_member_catch_up system-deployments -m unittest etcd_member.catch_up_test FIXTURES etcd)
+foreach(module backups.exports migration.takeover etcd_deployments.maintenance)
+  string(REPLACE . _ name ${module}_etcd_3_5)
+  kvbus_python_test(${name} system-deployments -m unittest ${module}_test FIXTURES reference)
+  set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT KVBUS_TEST_ETCD_TOOLS=reference)
+endforeach()
 add_custom_target(tests_system-deployments)
 add_dependencies(tests_system-deployments product)
 
@@ -262,17 +270,16 @@ set_tests_properties(limits_table PROPERTIES LABELS system TIMEOUT 60)
 # These tests take too long to build or run for .ci/run, so this label replaces the label "system" that they got above.
 set(slow_programs beside_etcd_test endurance_test join_bench restart_bench)
 add_dependencies(tests_system-slow tests_system ${slow_programs})
-set_tests_properties(${slow_programs} client_url_cluster etcd_deployments_configurations etcd_large_replies
-  etcd_moving everyday_test kvbench_test limits_longest_keys migration_members migration_stopping
+set_tests_properties(${slow_programs} kvctl_url_cluster etcd_deployments_configurations large_replies_api
+  migration_snapshot kvctl_commands kvbench_test limits_longest_keys migration_members migration_stopping
   security_renewal PROPERTIES LABELS system-slow)
 
 include(deploy.cmake)
 include(large_replies/tests.cmake)
 include(overload/tests.cmake)
-include(protection/tests.cmake)
 include(integrity/tests.cmake)
-include(runbooks/tests.cmake)
 include(witness/tests.cmake)
+kvbus_python_test(undo_revert system -m unittest undo.revert_test)
 foreach(part disk_history objects random_history)
   kvbus_python_test(undo_${part} system -m unittest undo.${part}_test FIXTURES etcd)
 endforeach()

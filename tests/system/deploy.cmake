@@ -13,4 +13,4 @@ foreach(part ${deploy_parts})
   set_tests_properties(Deploy.${part} PROPERTIES LABELS system-packaging SKIP_RETURN_CODE 77 TIMEOUT 300)
 endforeach()
 set_tests_properties(Deploy.install Deploy.config Deploy.settings PROPERTIES LABELS system)  # quick, and need no further tool
-kvbus_python_test(Deploy.bundles system-packaging -m unittest portability.bundles_test)
+kvbus_python_test(Deploy.bundles system-packaging -m unittest packages.bundles_test)

@@ -3,7 +3,7 @@
 #include <string>
 #include <thread>
 
-#include "support/speed.h"
+#include "speed.h"
 #include "system/scripts.h"
 #include "system/system_test.h"
 

@@ -40,9 +40,9 @@ long_proofs=(
     '../tests/system/releases/test.sh .. . --rounds 10'
     'bin/bus_tests --gtest_filter=Loop.DoesNotSpin'
     'bin/system_test --gtest_filter=GarbageTest.*'
-    'bin/trouble_test --gtest_filter=NamesTest.ThatHang*'
+    'bin/environment_faults_test --gtest_filter=NamesTest.ThatHang*'
     '/usr/bin/python3 -B ../tests/system/kvbench_test.py bin'
-    'env KVBUS_TEST_CONNECTIONS=100000 bin/trouble_test --gtest_filter=PeerPortTest.StrangersEndNoNode'
+    'env KVBUS_TEST_CONNECTIONS=100000 bin/environment_faults_test --gtest_filter=PeerPortTest.StrangersEndNoNode'
     'env KVBUS_TEST_ACTS=1000 /usr/bin/python3 -B ../tests/lab/acts_test.py'
     '/usr/bin/python3 -B ../tests/lab/browser_test.py'
     '/usr/bin/python3 -B ../tests/lab/bugs_table.py'
@@ -55,18 +55,18 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_api.patroni_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_api.clients_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_api.churn_test'
-    'env -C ../tests/system KVBUS_TEST_KEYS=100000 /usr/bin/python3 -B -m unittest etcd_api.moving_test'
+    'env -C ../tests/system KVBUS_TEST_KEYS=100000 /usr/bin/python3 -B -m unittest migration.snapshot_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.kubeadm_test'
-    'env -C ../tests/system /usr/bin/python3 -B -m unittest kubelet.kubelet_test'
-    'env -C ../tests/system KVBUS_TEST_ETCD_TOOLS=reference /usr/bin/python3 -B -m unittest runbooks.large_member'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_deployments.kubelet_test'
+    'env -C ../tests/system KVBUS_TEST_ETCD_TOOLS=reference /usr/bin/python3 -B -m unittest backups.large_member'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.debian_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.mixin_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.large_cluster_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest migration.kubernetes_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest migration.patroni_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest migration.distance_test'
-    '../tests/etcd/kubernetes_storage/run.py .'
-    '../tests/etcd/end_to_end/run.py .'
+    '../tests/etcd/kubernetes_storage.py .'
+    '../tests/etcd/end_to_end.py .'
     'env KVBUS_TEST_REQUESTS=50000 ctest -V -R differential_test'
     '../tools/compare --headline headline.svg --rounds 3'
     '../tools/compare --member idle flood --rounds 3'
@@ -78,13 +78,13 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m unittest console.values_test console.navigation_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest console.objects_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest console.scale_test'
-    'env -C ../tests/system KVBUS_TEST_SEEDS=200 /usr/bin/python3 -B -m unittest everyday.revert_test'
+    'env -C ../tests/system KVBUS_TEST_SEEDS=200 /usr/bin/python3 -B -m unittest undo.revert_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest manual.clients_test'
-    'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.systemd_test'
-    'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.prometheus_test'
-    'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.page_test'
-    'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.slow_disk_test'
-    'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.arm64_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest packages.systemd_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest kvd.prometheus_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest kvd.page_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest kvd.slow_disk_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest packages.arm64_test'
     'bin/kvsim --minimum-sim-hours 1000 --coverage'
     'bin/kvsim --mutants --plans ../tests/sim/plans'
 )
@@ -107,7 +107,7 @@ long_tests() {
     [[ ${chosen[*]} != *kubelet* ]] || install_packages qemu-system-x86 e2fsprogs python3-yaml "${packages_to_bundle[@]}"
     [[ ! ${chosen[*]} =~ kubernetes_storage|end_to_end ]] || install_packages xz-utils debian-archive-keyring
     [[ ${chosen[*]} != *manual.clients* ]] || command -v npm >/dev/null || install_packages npm
-    if [[ ${chosen[*]} =~ etcd|migration|clients|undo|kubelet|runbooks ]]; then
+    if [[ ${chosen[*]} =~ etcd|migration|clients|undo|backups ]]; then
         install_packages "${packages_of_etcds_tests[@]}" python3-etcd3 python3-etcd3gw patroni postgresql
         tools/comparison/prepare etcdctl
     fi

@@ -37,7 +37,7 @@ shard_tsan() {
     build_with_tests tsan kvd kvetcd kvbus-etcd
     local launcher=("${no_aslr[@]}" env "KVBUS_TEST_KVD=$root/build-tsan/bin/kvd" KVBUS_TEST_SANITIZED=1
         "TSAN_OPTIONS=suppressions=$root/tests/tsan.supp:log_path=$work/sanitizer")
-    run_ctest build -R "$(any_of 'etcd_member_(members|peer_tls|threads|users)' etcd_in_process guarantees_locks client_url_commands undo_disk_history)"
+    run_ctest build -R "$(any_of 'etcd_member_(locks|members|peer_tls|threads|users)' etcd_in_process kvctl_url_commands undo_disk_history)"
     run_command no_sanitizer_reports
 }
 

@@ -14,7 +14,7 @@ from blackbox.faults import impose, schedule
 from blackbox.history import NO_LEASE, OK, UNKNOWN, Call, History
 from blackbox.recorder import Recorder
 from conditions.forms import KvbusEtcdForm
-from deployment.fixture import revision_of
+from etcd_api.fixture import revision_of
 from etcd_api.grpc_client import MESSAGES, PATHS
 from harness.cluster import PATIENCE
 

@@ -8,7 +8,7 @@ from base64 import b64decode
 from concurrent.futures import ThreadPoolExecutor
 
 from conditions.forms import KvbusEtcdForm, KvdForm, is_retriable
-from deployment.fixture import events_of, revision_of
+from etcd_api.fixture import events_of, revision_of
 from harness.cluster import wait_for
 from harness.conditions import CONDITION, HOSTS
 

@@ -8,7 +8,7 @@ from harness.certificates import Issuer
 from harness.cluster import wait_for
 from harness.conditions import HOST
 from harness.ports import reserve_ports
-from operating.fixture import fetch
+from kvd.fixture import fetch
 
 KVCTL_TIMEOUT = "60s"  # the longest that kvctl accepts
 RETRIABLE = ("UNAVAILABLE", "DEADLINE_EXCEEDED")

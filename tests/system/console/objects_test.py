@@ -1,7 +1,7 @@
 """An operator reads a Deployment's change, and finds a deleted namespace, under a real control plane."""
 from console.page import PageCase
-from values.control_plane import ControlPlaneCase
-from values.debian_schemas import debian_schemas
+from decoding.control_plane import ControlPlaneCase
+from decoding.debian_schemas import debian_schemas
 
 
 class Kubernetes(PageCase, ControlPlaneCase):

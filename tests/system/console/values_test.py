@@ -1,7 +1,7 @@
 """How the console shows and saves values that are not plain text, or that expire."""
 from console.page import PageCase
+from decoding.samples import secret, toy, write_schemas
 from harness.cluster import wait_for
-from values.samples import secret, toy, write_schemas
 
 
 class Values(PageCase):

@@ -7,9 +7,9 @@ import json
 import os
 import time
 
-from deployment.fixture import DeploymentCase, revision_of
 from differential.known import INVALID_TOKEN, State, explanation_of, is_left_out
 from differential.requests import Requests, UserRequests
+from etcd_api.fixture import EtcdCase, revision_of
 from etcd_api.grpc_client import PATHS, TYPES, as_dict
 from harness.cluster import BUILD, PATIENCE
 from harness.ports import reserve_ports
@@ -53,7 +53,7 @@ def events_until(stream, revision):
     raise AssertionError("the watch reports no progress")
 
 
-class BesideEtcd(DeploymentCase):
+class BesideEtcd(EtcdCase):
     def start_etcd(self, flags=""):
         if not (REFERENCE / "etcd").exists():
             self.skipTest("no reference etcd; ctest -R fetch_reference fetches it")

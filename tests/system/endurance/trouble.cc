@@ -9,9 +9,9 @@
 #include "bus/support/raw_connection.h"
 #include "process/open_files.h"
 #include "system/endurance/crowd.h"
+#include "system/environment_faults/preload.h"
 #include "system/harness/log_reader.h"
 #include "system/harness/small_disk.h"
-#include "system/trouble/preload.h"
 #include "wire/client_frames.h"
 
 namespace kvbus::endurance {

@@ -16,6 +16,19 @@ from security.fixture import SecureCase
 KVETCD = KVD.with_name("kvetcd")
 DEBIANS = BUILD / "etcd/usr/bin"  # the ctest fixture fetch_etcd unpacks etcd and etcdctl there
 GIVE_UP_SECONDS = 0.05
+ROOT_KEY = 'root-key = ".config/kvbus/kvctl.key"\n'
+
+
+def preload(name):
+    return str(BUILD / f"tests/system/libpreload_{name}.so")
+
+
+def events_of(reply):
+    return [f"{event.get('type', 'PUT')} {text_of(event['kv']['key'])}" for event in reply["events"]]
+
+
+def revision_of(reply):
+    return int(reply["header"]["revision"])
 
 
 def b64(text):
@@ -89,6 +102,12 @@ class EtcdCase(SecureCase):
             self.kill(name)
         self.start_serving(names)
 
+    def serve_with_users(self, count=1, **options):
+        """Returns root's client."""
+        self.serve(count, keys=True, **options)
+        self.sh("kvctl user passwd root --interactive=false", b"pw\n")
+        return self.client().log_in("root")
+
     def start_serving(self, names, *flags, **options):
         """Starts these configured nodes with their API. `flags` and `options` are for the process that serves it."""
         if self.has_kvetcd:
@@ -136,6 +155,11 @@ class EtcdCase(SecureCase):
         client = Client(self.ports[node], host=host, before_call=lambda *call: self.give_up_elsewhere(node, lambda other: first_attempt(other, *call)))
         self.addCleanup(client.channel.close)
         return client
+
+    def begin_watch(self, client, **fields):
+        stream = client.watch(**fields)
+        self.assertEqual(stream.next().keys(), {"header", "created"})
+        return stream
 
     def connect(self, node="n1"):
         connection = http.client.HTTPConnection(ADDRESS, self.ports[node], timeout=PATIENCE)

@@ -2,7 +2,7 @@
 import yaml
 
 from etcd_deployments.fixture import CURL, IS_CONTROL, THREE, DeploymentCase
-from operating.fixture import SOURCE
+from kvd.fixture import SOURCE
 
 DOMAIN = "kvbus-peers.test.svc"
 

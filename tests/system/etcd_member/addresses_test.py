@@ -4,7 +4,7 @@ import struct
 import threading
 import unittest
 
-from guarantees.fixture import NAMES, ThreeMembers
+from etcd_member.fixture import NAMES, MemberCase
 from harness.certificates import Issuer
 from harness.cluster import wait_for
 from security.namespaces import can_make_namespaces
@@ -12,7 +12,7 @@ from security.namespaces import can_make_namespaces
 PEER_TLS = ["--peer-cert-file=peer.crt", "--peer-key-file=peer.key", "--peer-trusted-ca-file=ca.crt", "--peer-client-cert-auth"]
 
 
-class Addresses(Issuer, ThreeMembers):
+class Addresses(Issuer, MemberCase):
     def await_urls(self, name, urls):
         wait_for(lambda: self.members("m1")[name]["peerURLs"] == urls, lambda: f"{urls} in {self.members('m1')}{self.logs()}")
 
@@ -78,7 +78,7 @@ class Addresses(Issuer, ThreeMembers):
     def test_peers_move_to_https_whether_the_update_or_the_restart_comes_first(self):
         self.issue_authority("ca")
         self.issue_host("peer")
-        self.begin()
+        self.bootstrap_three()
         for scheme in ("http", "https"):
             self.peer_scheme = scheme
             for name in NAMES[1:]:
@@ -93,7 +93,7 @@ class Addresses(Issuer, ThreeMembers):
 
 
 @unittest.skipUnless(can_make_namespaces(), "other files for the name service need root")
-class ReverseNames(Issuer, ThreeMembers):
+class ReverseNames(Issuer, MemberCase):
     """Members connect from 127.0.0.1, which their certificate does not name."""
 
     def peer_url(self, name):

@@ -6,7 +6,7 @@ from pathlib import Path
 from unittest import mock
 
 from harness.cluster import BUILD, wait_for
-from operating.machine import Machine
+from packages.machine import Machine
 
 CTL = "etcdctl --endpoints 127.0.0.1:12379"
 DEFAULTS = """

@@ -6,9 +6,10 @@ from pathlib import Path
 from etcd_api.fixture import EtcdCase, urls_at
 from harness.cluster import KVD, wait_for
 from harness.conditions import CONDITION, HOST, HOSTS
-from operating.fixture import fetch
+from kvd.fixture import fetch
 
 KVBUS_ETCD = KVD.with_name("kvbus-etcd")
+NAMES = ["m1", "m2", "m3"]
 READY = "ready to serve client requests"
 
 
@@ -51,6 +52,13 @@ class MemberCase(EtcdCase):
         for name in names:
             self.await_ready(name)
 
+    def bootstrap_three(self, *flags):
+        """m1 leads. The attributes m1, m2 and m3 are the members' clients."""
+        self.bootstrap(NAMES, *flags)
+        self.m1, self.m2, self.m3 = map(self.client, NAMES)
+        endpoints = ",".join(f"{HOST}:{self.ports[name]}" for name in NAMES)
+        self.eventually(f"etcdctl --endpoints {endpoints} move-leader {self.members('m1')['m1']['ID']:x}")
+
     def await_ready(self, name):
         """Since the member's last start."""
         self.wait_for_log(name, READY, self.log_starts.get(name, 0))
@@ -60,6 +68,9 @@ class MemberCase(EtcdCase):
 
     def ctl_fails(self, name, command, text):
         self.says(f"etcdctl --endpoints {HOST}:{self.ports[name]} {command}", 1, text)
+
+    def keys(self, name):
+        return self.ctl(name, "get '' --prefix --keys-only").split()
 
     def members(self, name):
         return {member.get("name", ""): member for member in json.loads(self.ctl(name, "member list -w json"))["members"]}

@@ -3,15 +3,14 @@ import json
 import signal
 import time
 
-from etcd_member.fixture import READY
-from guarantees.fixture import ThreeMembers
+from etcd_member.fixture import READY, MemberCase
 from harness.cluster import PATIENCE, wait_for
 
 STILL_A_MEMBER = "established TCP streaming connection with remote peer"
 REMOVED = "the member has been permanently removed from the cluster"
 
 
-class Tokens(ThreeMembers):
+class Tokens(MemberCase):
     def log_in(self, flag, names=("m1",)):
         self.bootstrap(names, flag)
         for command in ("user add root:pw", "user grant-role root root", "auth enable"):
@@ -56,7 +55,7 @@ class Tokens(ThreeMembers):
         self.assertIn("authentication failed", self.ctl("m1", r"--user u:$(printf 'caf\350') user get u 2>&1 || true"))
 
 
-class Scripts(ThreeMembers):
+class Scripts(MemberCase):
     def test_each_log_output_has_the_lines_and_etcds_ignored_signals_are_ignored(self):
         member = self.run_member("m1", "--log-outputs=one.txt,stderr,two.txt", "--unsafe-no-fsync", "--enable-v2")
         for number in (signal.SIGUSR1, signal.SIGUSR2):
@@ -73,7 +72,7 @@ class Scripts(ThreeMembers):
         self.assertIn("etcdserver", self.sh(f"curl -ks --request-target {url}/version {url}"))
 
     def test_a_removed_member_answers_and_the_log_says_who_is_still_a_member(self):
-        self.begin()
+        self.bootstrap_three()
         ids = {name: member["ID"] for name, member in self.members("m1").items()}
         self.assertIn(STILL_A_MEMBER, self.log("m2"))
         self.stop("m2")

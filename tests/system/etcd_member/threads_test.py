@@ -5,13 +5,13 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from deployment.fixture import revision_of
-from guarantees.fixture import ThreeMembers
+from etcd_api.fixture import revision_of
+from etcd_member.fixture import MemberCase
 
 THREADS = 4
 
 
-class Threads(ThreeMembers):
+class Threads(MemberCase):
     def connect_to_each_thread(self, *flags):
         self.bootstrap(["m1"], f"--api-threads={THREADS}", *flags)
         clients = [self.client("m1") for _ in range(THREADS)]
@@ -63,7 +63,7 @@ class Threads(ThreeMembers):
         self.assertEqual({other.Alarm()["alarms"][0]["alarm"] for other in others}, {"NOSPACE"})
 
 
-class LostLeader(ThreeMembers):
+class LostLeader(MemberCase):
     def streams_at(self, client):
         client.metadata = [("hasleader", "true")]
         streams = client.watch(key=b"key"), client.stream("LeaseKeepAlive").send(ID=1)
@@ -72,14 +72,14 @@ class LostLeader(ThreeMembers):
         return streams
 
     def test_streams_end_when_the_majority_has_crashed(self):
-        self.begin()
+        self.bootstrap_three()
         streams = self.streams_at(self.client("m3"))
         self.kill("m2")
         self.kill("m1")
         self.assertEqual({stream.next() for stream in streams}, {"UNAVAILABLE: etcdserver: no leader"})
 
     def test_a_watch_outlasts_the_replacement_of_a_frozen_leader(self):
-        self.begin()
+        self.bootstrap_three()
         watch, _ = self.streams_at(self.m3)
         self.nodes["m1"].send_signal(signal.SIGSTOP)
         self.assertEqual(revision_of(self.m2.Put(key=b"key")), int(watch.next()["events"][0]["kv"]["mod_revision"]))

@@ -1,7 +1,7 @@
 """No start destroys a copy that may be the only one, and an error about damaged data names the copies."""
 import os
 
-from etcd_member.restore_test import RestoreCase
+from backups.restore_test import RestoreCase
 from harness.cluster import PATIENCE
 
 MEMBER = "m1.etcd/member"

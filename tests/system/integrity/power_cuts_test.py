@@ -6,8 +6,8 @@ import subprocess
 from contextlib import suppress
 from http.client import HTTPException
 
+from backups.restore_test import RestoreCase
 from etcd_member.fixture import READY
-from etcd_member.restore_test import RestoreCase
 from harness.cluster import BUILD, PATIENCE, read_line, wait_for
 
 CUTS = int(os.environ.get("KVBUS_TEST_CUTS", 8))

@@ -5,6 +5,6 @@ target_compile_definitions(powercut_disk PRIVATE KVBUS_POWERCUT_REMEMBER="$<TARG
 add_dependencies(powercut_disk powercut_remember)
 add_dependencies(tests_system powercut_disk)
 
-foreach(part copies histories lease_clock memory power_cuts)
+foreach(part copies histories lease_clock memory power_cuts rollbacks)
   kvbus_python_test(integrity_${part} system -m unittest integrity.${part}_test FIXTURES etcd)
 endforeach()

@@ -5,8 +5,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from console.fixture import ConsoleCase
-from deployment.fixture import DeploymentCase
-from etcd_api.fixture import Http2, figure_of, grpc_message
+from etcd_api.fixture import EtcdCase, Http2, figure_of, grpc_message
 from etcd_api.grpc_client import PATHS, TYPES, failure_of
 from harness.cluster import PATIENCE
 
@@ -36,7 +35,7 @@ def peak_mib(process):
     return figure_of(process, "VmHWM") >> 10
 
 
-class LimitsCase(DeploymentCase):
+class LimitsCase(EtcdCase):
     def unread_calls(self, method, requests, flags=Http2.END_STREAM, framed=grpc_message):
         """Sends them on a new connection that takes no replies, and returns that connection once the server has them."""
         connection = Http2(self.raw())

@@ -1,11 +1,11 @@
 """Upgrading the servers stops nobody's backups, and an old node refuses to start from such a backup."""
-from deployment.fixture import DeploymentCase, events_of
+from etcd_api.fixture import EtcdCase, events_of
 from harness.cluster import BUILD
 
 CONTENTS = "kvctl get '' --prefix -w json | jq -c '[.header.revision, .kvs]'; kvctl lease list"
 
 
-class Oldest(DeploymentCase):
+class Oldest(EtcdCase):
     old, has_keys = BUILD / "older/build/bin", False
 
     def setUp(self):

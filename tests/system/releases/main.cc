@@ -11,7 +11,7 @@
 #include "bus/support/client_socket.h"
 #include "bus/support/raw_connection.h"
 #include "machine/level.h"
-#include "support/speed.h"
+#include "speed.h"
 #include "system/endurance/load.h"
 #include "system/harness/cluster.h"
 #include "system/harness/program.h"

@@ -1,6 +1,6 @@
 """This release's kvctl with a node of the oldest release."""
-from everyday.fixture import KvctlCase
 from harness.cluster import BUILD
+from kvctl.fixture import KvctlCase
 
 
 class OlderNode(KvctlCase):

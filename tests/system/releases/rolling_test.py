@@ -4,7 +4,7 @@ from base64 import b64decode
 from concurrent.futures import ThreadPoolExecutor
 
 from conditions.forms import KvbusEtcdForm, KvdForm, is_retriable
-from deployment.fixture import revision_of
+from etcd_api.fixture import revision_of
 from harness.cluster import BUILD, KVD, PATIENCE, wait_for
 
 OLD_KVD = BUILD / "recent/build/bin/kvd"

@@ -4,9 +4,9 @@ import os
 import time
 from datetime import datetime, timezone
 
-from client_url.fixture import ClientUrlCase
 from harness.cluster import wait_for
 from harness.conditions import HOST
+from kvctl.client_url import ClientUrlCase
 from undo.fixture import THREE, HistoryCase
 
 

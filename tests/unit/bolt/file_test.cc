@@ -1,4 +1,5 @@
-// What the writer makes, the reader reads. That etcd reads it too is shown by system/etcd_api/moving_test.py.
+// What the writer makes, the reader reads. That etcd reads it too is shown by
+// system/migration/snapshot_test.py.
 #include <map>
 #include <string>
 #include <vector>

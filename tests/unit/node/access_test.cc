@@ -1,4 +1,4 @@
-// Every request of the native protocol against every kind of caller. tests/system/deployment/access_test.py
+// Every request of the native protocol against every kind of caller. tests/system/security/access_test.py
 // has the same for etcd's API.
 #include <set>
 #include <string>

@@ -1,0 +1,125 @@
+"""A stopped etcd with one member is taken over by exchanging the binary."""
+import json
+import socket
+
+from backups.fixture import RunbookCase
+from etcd_member.fixture import KVBUS_ETCD, READY
+from harness.conditions import HOST
+
+CHECKSUMS = "find snap wal -type f | sort | xargs sha256sum"
+
+
+class Takeover(RunbookCase):
+    def setUp(self):
+        super().setUp()
+        self.flags = self.first_start("m1", ["m1"])
+
+    def contents(self, user=""):
+        reply = json.loads(self.ctl("m1", f"{user} get '' --prefix -w json"))
+        return reply["header"]["revision"], reply["kvs"]
+
+    def refuses_untouched(self, text, advises_conversion=True):
+        before = self.sh("find m1.etcd -printf '%p %s %T@\\n'")
+        done = self.attempt(" ".join([str(KVBUS_ETCD), *self.flags_of("m1")]))
+        self.assertIn(text, done.stderr.decode())
+        self.assertEqual((done.returncode, b"kvctl snapshot convert" in done.stderr), (1, advises_conversion))
+        self.assertEqual(self.sh("find m1.etcd -printf '%p %s %T@\\n'"), before)
+
+    def test_keys_leases_and_users_stay_and_the_manual_leads_back(self):
+        root = "--user root:pw"
+        self.run_etcd("m1", *self.flags)
+        lease = self.ctl("m1", "lease grant 600").split()[1]
+        for command in ("user add root:pw", "role add root", "user grant-role root root", "auth enable", f"{root} put a old", f"{root} put a new --lease {lease}"):
+            self.ctl("m1", command)
+        before = self.contents(root)
+        self.stop("etcd")
+        checksums = self.sh(f"cd m1.etcd/member; {CHECKSUMS}")
+
+        # The first start fails after the import, and the second one has no flags for a first start.
+        self.says(" ".join([str(KVBUS_ETCD), *self.flags_of("m1"), "--audit-file=no/such/file"]), 3, "no/such/file")
+        self.run_member("m1")
+        self.assertEqual(self.contents(root), before)
+        self.assertEqual(self.ctl("m1", f"{root} get a --rev 2 --print-value-only"), "old")
+        self.assertEqual(self.members("m1")["m1"]["peerURLs"], [self.peer_url("m1")])
+        self.ctl_fails("m1", "get a", "user name is empty")
+        self.ctl("m1", f"{root} put later 1")
+        self.stop("m1")
+        self.run_member("m1", *self.flags)
+        self.stop("m1")
+        self.assertEqual(self.sh(f"cd m1.etcd/member/etcd; {CHECKSUMS}"), checksums)
+
+        self.sh("cd m1.etcd; mv member kvbus-member; mv kvbus-member/etcd member")
+        self.run_etcd("m1", *self.flags)
+        self.assertEqual(self.contents(root), before)
+
+    def test_a_restore_that_a_temporary_etcd_has_continued(self):
+        self.save_and_go_on()
+        self.sh("rm -r m1.etcd")
+        self.restore("m1", ["m1"], "--wal-dir m1.wal")
+        for _ in range(2):
+            self.run_etcd("m1", "--wal-dir=m1.wal")
+            self.put("delta", "", node="m1")
+            self.stop("etcd")
+        self.run_etcd("m1", "--wal-dir=m1.wal")
+        before = self.contents()
+        self.stop("etcd")
+        self.refuses_untouched("is --wal-dir set as it was?")
+        self.run_member("m1", "--wal-dir=m1.wal")
+        self.assertEqual(self.contents(), before)
+
+    def test_etcd_does_not_apply_a_separate_log_to_the_export(self):
+        self.run_etcd("m1", *self.flags, "--wal-dir=m1.wal")
+        self.put("key", "old", node="m1")
+        before = self.contents()
+        self.stop("etcd")
+        self.run_member("m1", "--wal-dir=m1.wal")
+        self.put("key", "new", node="m1")
+        self.stop("m1")
+        etcd = self.attempt(" ".join(["timeout 20 etcd", *self.flags_of("m1"), f"--advertise-client-urls=http://{HOST}:1 --wal-dir=m1.wal"]))
+        self.assertNotIn(READY.encode(), etcd.stderr)
+        self.run_member("m1", "--wal-dir=m1.wal")
+        self.assertEqual(self.ctl("m1", "get key --print-value-only"), "new")
+        self.stop("m1")
+        self.sh("cd m1.etcd; mv member kvbus-member; mv kvbus-member/etcd member; rm ../m1.wal/*; mv member/wal/* ../m1.wal")
+        self.run_etcd("m1", "--wal-dir=m1.wal")
+        self.assertEqual(self.contents(), before)
+
+    def test_a_port_in_use_leaves_the_directory_to_etcd(self):
+        self.run_etcd("m1", *self.flags)
+        self.put("key", "", node="m1")
+        self.stop("etcd")
+        with socket.create_server((HOST, self.ports["m1"])):
+            self.refuses("m1", "listen-client-urls")
+        self.run_etcd("m1")
+
+    def test_an_alarm_and_keys_of_api_v2_are_not_dropped(self):
+        self.run_etcd("m1", *self.flags)
+        alarm = {"memberID": str(self.members("m1")["m1"]["ID"]), "alarm": "CORRUPT"}
+        self.call("maintenance/alarm", {"action": "ACTIVATE", **alarm}, node="m1")
+        self.stop("etcd")
+        self.refuses_untouched("it has the alarm CORRUPT", advises_conversion=False)
+        self.run_etcd("m1", "--enable-v2")
+        self.ctl("m1", "alarm disarm")
+        self.sh(f"curl -fs -XPUT http://{HOST}:{self.ports['m1']}/v2/keys/network -d value=1")
+        self.stop("etcd")
+        self.refuses_untouched("it has keys of API v2")
+
+        # The keys are in a Raft snapshot by now.
+        self.run_etcd("m1", "--snapshot-count=2")
+        for number in range(10):
+            self.put("key", str(number), node="m1")
+        self.stop("etcd")
+        self.refuses_untouched("it has keys of API v2")
+
+    def test_anything_else_is_refused(self):
+        self.run_etcd("m1", *self.flags, "--backend-batch-interval=1h")
+        self.refuses_untouched("this etcd still runs", advises_conversion=False)
+        self.stop("etcd")
+        self.run_etcd("m1", "--backend-batch-interval=1h")
+        self.put("only in the log", "", node="m1")
+        self.kill("etcd")
+        self.refuses_untouched("its log has writes that its database may lack", advises_conversion=False)
+        self.run_etcd("m1")
+        self.ctl("m1", f"member add m2 --learner --peer-urls http://{HOST}:1")
+        self.stop("etcd")
+        self.refuses_untouched("its cluster has 2 members")

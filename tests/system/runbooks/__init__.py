@@ -1,1 +1,0 @@
-"""What the runbooks and programs of etcd's users rely on."""

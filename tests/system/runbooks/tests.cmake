@@ -1,8 +1,0 @@
-foreach(part exports takeover answers programs)
-  kvbus_python_test(runbooks_${part} system -m unittest runbooks.${part}_test FIXTURES etcd)
-endforeach()
-kvbus_python_test(runbooks_return system-deployments -m unittest runbooks.return_test FIXTURES etcd)
-foreach(part exports takeover guides)
-  kvbus_python_test(runbooks_${part}_etcd_3_5 system-deployments -m unittest runbooks.${part}_test FIXTURES reference)
-  set_property(TEST runbooks_${part}_etcd_3_5 APPEND PROPERTY ENVIRONMENT KVBUS_TEST_ETCD_TOOLS=reference)
-endforeach()

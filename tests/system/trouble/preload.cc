@@ -1,9 +1,0 @@
-#include "system/trouble/preload.h"
-
-namespace kvbus {
-
-std::string preload(const std::string& name) {
-    return "LD_PRELOAD=" KVBUS_TEST_PRELOADS "/libpreload_" + name + ".so";
-}
-
-}  // namespace kvbus
