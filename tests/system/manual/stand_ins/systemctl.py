@@ -1,6 +1,6 @@
 """Runs the installed unit files with their users, credentials, directories, readiness and restarts, but without a sandbox.
 
-operating/systemd_test.py tests the units under the real systemd."""
+packages/systemd_test.py tests the units under the real systemd."""
 import contextlib
 import os
 import shlex
