@@ -4,7 +4,7 @@ import tomllib
 
 from etcd_api.fixture import EtcdCase, urls_at
 from etcd_member.fixture import READY, MemberCase
-from harness.certificates import Issuer
+from harness.certificates import issue_authority, issue_host
 from harness.cluster import wait_for
 from harness.conditions import HOST
 from harness.ports import reserve_ports
@@ -76,7 +76,7 @@ class KvdForm(Form):
         return tomllib.loads((self.dir / name / "kvd.toml").read_text())["listen-client"]
 
 
-class KvbusEtcdForm(Issuer, Form, MemberCase):
+class KvbusEtcdForm(Form, MemberCase):
     """A member is a kvbus-etcd with peer TLS."""
     peer_scheme = "https"
 
@@ -87,8 +87,8 @@ class KvbusEtcdForm(Issuer, Form, MemberCase):
         return [*super().flags_of(name), "--peer-cert-file=peer.crt", "--peer-key-file=peer.key", "--peer-trusted-ca-file=ca.crt", "--peer-client-cert-auth"]
 
     def found_cluster(self, count):
-        self.issue_authority("ca")
-        self.issue_host("peer")
+        issue_authority(self, "ca")
+        issue_host(self, "peer")
         self.bootstrap([f"n{number}" for number in range(1, count + 1)])
 
     def join_cluster(self, name):

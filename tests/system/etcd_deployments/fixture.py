@@ -7,7 +7,7 @@ import uuid
 
 from etcd_api.fixture import EtcdCase
 from etcd_member.fixture import KVBUS_ETCD
-from harness.certificates import Issuer
+from harness.certificates import issue_authority, issue_host
 from harness.cluster import wait_for
 from migration.fixture import reference_etcd
 from security.namespaces import LIBC, Namespaces, can_make_namespaces
@@ -46,7 +46,7 @@ def printed_variables(output):
 
 
 @unittest.skipUnless(os.geteuid() == 0 and can_make_namespaces(), "emulated hosts need root and network namespaces")
-class DeploymentCase(Issuer, EtcdCase):
+class DeploymentCase(EtcdCase):
     """Host N has the address 10.0.0.N and the name mN.test. It runs the process mN, whose data directory is dataN."""
     client_url, peer_url = "https://10.0.0.#:2379", "https://10.0.0.#:2380"
     needs_reference = True  # otherwise Debian's etcdctl 3.4 will do
@@ -67,8 +67,8 @@ class DeploymentCase(Issuer, EtcdCase):
         for path in ("/etc/hosts", "/etc/nsswitch.conf", "/run"):
             self.sh(f"mount -n --bind {os.path.basename(path)} {path}")
             self.addCleanup(self.sh, f"umount -nl {path}")
-        self.issue_authority("ca")
-        self.issue_host("tls", "IP:127.0.0.1,DNS:localhost," + for_hosts("IP:10.0.0.#,DNS:m#.test", HOSTS))
+        issue_authority(self, "ca")
+        issue_host(self, "tls", "IP:127.0.0.1,DNS:localhost," + for_hosts("IP:10.0.0.#,DNS:m#.test", HOSTS))
 
     def stop_all(self):
         for name in self.nodes:

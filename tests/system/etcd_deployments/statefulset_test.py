@@ -2,6 +2,7 @@
 import yaml
 
 from etcd_deployments.fixture import CURL, IS_CONTROL, THREE, DeploymentCase
+from harness.certificates import issue_host
 from kvd.fixture import SOURCE
 
 DOMAIN = "kvbus-peers.test.svc"
@@ -14,7 +15,7 @@ class Ipv6Only(DeploymentCase):
         super().setUp()
         *_, statefulset = yaml.safe_load_all((SOURCE / "deploy/kubernetes/statefulset.yaml").read_text())
         self.container = statefulset["spec"]["template"]["spec"]["containers"][0]
-        self.issue_host("tls", f"DNS:kvbus,DNS:*.{DOMAIN}", common_name="kvbus-member")
+        issue_host(self, "tls", f"DNS:kvbus,DNS:*.{DOMAIN}", common_name="kvbus-member")
         (self.dir / "hosts").write_text("".join(f"fd00::{host} kvbus-{host - 1}.{DOMAIN} m{host}.{DOMAIN}\n" for host in THREE))
         for host in THREE:
             self.sh(self.on(host, "ip -4 address flush dev eth0; ip address add fd00::#/64 dev eth0 nodad"))

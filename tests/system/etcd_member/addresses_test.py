@@ -5,14 +5,14 @@ import threading
 import unittest
 
 from etcd_member.fixture import NAMES, MemberCase
-from harness.certificates import Issuer
+from harness.certificates import issue_authority, issue_host
 from harness.cluster import wait_for
 from security.namespaces import can_make_namespaces
 
 PEER_TLS = ["--peer-cert-file=peer.crt", "--peer-key-file=peer.key", "--peer-trusted-ca-file=ca.crt", "--peer-client-cert-auth"]
 
 
-class Addresses(Issuer, MemberCase):
+class Addresses(MemberCase):
     def await_urls(self, name, urls):
         wait_for(lambda: self.members("m1")[name]["peerURLs"] == urls, lambda: f"{urls} in {self.members('m1')}{self.logs()}")
 
@@ -76,8 +76,8 @@ class Addresses(Issuer, MemberCase):
         self.says(f"etcdctl --endpoints {self.peer_url('m1')} get key", 1, "unknown method")
 
     def test_peers_move_to_https_whether_the_update_or_the_restart_comes_first(self):
-        self.issue_authority("ca")
-        self.issue_host("peer")
+        issue_authority(self, "ca")
+        issue_host(self, "peer")
         self.bootstrap_three()
         for scheme in ("http", "https"):
             self.peer_scheme = scheme
@@ -93,7 +93,7 @@ class Addresses(Issuer, MemberCase):
 
 
 @unittest.skipUnless(can_make_namespaces(), "other files for the name service need root")
-class ReverseNames(Issuer, MemberCase):
+class ReverseNames(MemberCase):
     """Members connect from 127.0.0.1, which their certificate does not name."""
 
     def peer_url(self, name):
@@ -101,8 +101,8 @@ class ReverseNames(Issuer, MemberCase):
 
     def setUp(self):
         super().setUp()
-        self.issue_authority("ca")
-        self.issue_host("peer", hosts="DNS:service.test,DNS:*.peers.test,IP:127.0.0.2")
+        issue_authority(self, "ca")
+        issue_host(self, "peer", hosts="DNS:service.test,DNS:*.peers.test,IP:127.0.0.2")
         self.dns = self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
         self.dns.bind(("127.53.%d.%d" % divmod(self.port_of("m1"), 256), 53))
 

@@ -3,7 +3,7 @@ import json
 
 from backups.fixture import RunbookCase
 from etcd_api.fixture import urls_at
-from harness.certificates import Issuer
+from harness.certificates import issue_authority, issue_host
 from harness.conditions import HOST
 
 DATABASE = "m3.etcd/member/snap/db"
@@ -12,13 +12,13 @@ SKIPS = "skips its state"
 TAKEN = "has taken a snapshot"
 
 
-class Return(Issuer, RunbookCase):
+class Return(RunbookCase):
     peer_scheme = "https"
 
     def setUp(self):
         super().setUp()
-        self.issue_authority("ca")
-        self.issue_host("peer")
+        issue_authority(self, "ca")
+        issue_host(self, "peer")
         self.env |= {"ETCD_PEER_CERT_FILE": "peer.crt", "ETCD_PEER_KEY_FILE": "peer.key", "ETCD_PEER_TRUSTED_CA_FILE": "ca.crt"}
 
     def overwrite(self):

@@ -6,6 +6,7 @@ import websocket
 
 from backups.fixture import RunbookCase
 from etcd_api.fixture import b64, prefix, text_of
+from harness.certificates import issue_host
 from harness.cluster import PATIENCE, wait_for
 from harness.conditions import HOST
 from kvctl.client_url import ClientUrlCase
@@ -109,7 +110,7 @@ class Certificates(ClientUrlCase):
                 f"openssl ca -batch -notext -rand_serial -config ca.cnf -cert ca.crt -keyfile ca.key -startdate {dates[0]} -enddate {dates[1]} -in csr -out {name}.crt")
 
     def test_doctor_and_a_metric_warn_until_the_renewal(self):
-        self.issue_host("peer")
+        issue_host(self, "peer")
         self.bootstrap(["m1"], "--peer-cert-file=peer.crt", "--peer-key-file=peer.key", "--peer-trusted-ca-file=ca.crt")
         self.await_metric("m1", "kvbus_certificate_expiry_timestamp", lambda at: abs(at - time.time() - 2 * 86400) < 3600)
         self.assertNotIn("certificate-expiry", self.findings())
@@ -117,5 +118,5 @@ class Certificates(ClientUrlCase):
             self.issue_nearly_expired(name)
             self.await_metric("m1", "kvbus_certificate_expires_soon", lambda is_soon: is_soon)
             wait_for(lambda: f"a certificate in {name}.crt of m1 expires in 23h" in self.findings(), self.findings)
-            self.issue_host(name)
+            issue_host(self, name)
             self.await_metric("m1", "kvbus_certificate_expires_soon", lambda is_soon: not is_soon)

@@ -10,7 +10,7 @@ import yaml
 from etcd_api.fixture import EtcdCase
 from etcd_member.fixture import KVBUS_ETCD, READY
 from etcd_member.kubernetes import kubernetes_program
-from harness.certificates import Issuer
+from harness.certificates import issue_authority, issue_host
 from harness.cluster import PATIENCE, wait_for
 from security.namespaces import Namespaces, can_make_namespaces
 
@@ -19,7 +19,7 @@ PROBES = ("startupProbe", "livenessProbe", "readinessProbe")
 
 
 @unittest.skipUnless(os.geteuid() == 0 and can_make_namespaces(), "emulated hosts need root and network namespaces")
-class KubeadmCase(Issuer, EtcdCase):
+class KubeadmCase(EtcdCase):
     service_range = "10.96.0.0/24"
 
     def setUp(self):
@@ -88,7 +88,7 @@ class KubeadmCase(Issuer, EtcdCase):
     def start_apiserver(self, host=None):
         """On that host, or else beside the test. Returns a curl command that lacks only the path."""
         address, program = f"10.0.0.{host or 254}", self.on(host, str(self.apiserver)) if host else self.apiserver
-        self.issue_host("api", hosts=f"IP:{address}")
+        issue_host(self, "api", hosts=f"IP:{address}")
         (self.dir / "tokens").write_text("token,admin,1,system:masters\n")
         self.background("apiserver", f"{program} --etcd-servers {','.join(f'https://10.0.0.{each}:2379' for each in HOSTS)} "
                         "--etcd-cafile cp1/pki/etcd/ca.crt --etcd-certfile cp1/pki/apiserver-etcd-client.crt "
@@ -111,8 +111,8 @@ class Kubeadm(KubeadmCase):
         self.serve_an_apiserver()
 
     def keep_strangers_out(self):
-        self.issue_authority("ca", common_name="etcd-ca")
-        self.issue_host("foreign", hosts="IP:10.0.0.254", common_name="kube-apiserver-etcd-client")
+        issue_authority(self, "ca", common_name="etcd-ca")
+        issue_host(self, "foreign", hosts="IP:10.0.0.254", common_name="kube-apiserver-etcd-client")
         for host in HOSTS:
             self.assertEqual(sorted(re.findall(r"(\S+:\d+) ", self.sh(self.on(host, "ss -Hltun")))),
                              [f"10.0.0.{host}:2379", f"10.0.0.{host}:2380", "127.0.0.1:2379", "127.0.0.1:2381"])

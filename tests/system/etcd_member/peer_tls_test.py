@@ -5,19 +5,19 @@ import ssl
 import threading
 
 from etcd_member.fixture import READY, MemberCase
-from harness.certificates import Issuer
+from harness.certificates import issue_authority, issue_host, revoke
 from harness.cluster import PATIENCE
 from harness.ports import reserve_ports
 
 
-class PeerTls(Issuer, MemberCase):
+class PeerTls(MemberCase):
     peer_scheme = "https"
 
     def setUp(self):
         super().setUp()
-        self.issue_authority("ca")
+        issue_authority(self, "ca")
         for name in ("m1", "m2", "m3"):
-            self.issue_host(name)
+            issue_host(self, name)
 
     def flags_of(self, name):
         return [*super().flags_of(name), f"--peer-cert-file={name}.crt", f"--peer-key-file={name}.key", "--peer-trusted-ca-file=ca.crt"]
@@ -36,12 +36,12 @@ class PeerTls(Issuer, MemberCase):
             return False
 
     def test_which_certificates_get_in(self):
-        self.issue_authority("other-ca")
-        self.issue_host("foreign", issuer="other-ca", common_name="m2")
-        self.issue_host("unlisted")
-        self.issue_host("elsewhere", hosts="IP:192.0.2.1", common_name="m2")
-        self.issue_host("by-name", hosts="DNS:localhost", common_name="m2")
-        self.issue_host("server-only", usage="serverAuth", common_name="m2")
+        issue_authority(self, "other-ca")
+        issue_host(self, "foreign", issuer="other-ca", common_name="m2")
+        issue_host(self, "unlisted")
+        issue_host(self, "elsewhere", hosts="IP:192.0.2.1", common_name="m2")
+        issue_host(self, "by-name", hosts="DNS:localhost", common_name="m2")
+        issue_host(self, "server-only", usage="serverAuth", common_name="m2")
         self.bootstrap(["m1"], "--peer-cert-allowed-cn=m1,m2")
         names = ["m2", "by-name", None, "foreign", "unlisted", "elsewhere", "server-only"]
         self.assertEqual([name for name in names if self.admits(name)], ["m2", "by-name"])
@@ -52,10 +52,10 @@ class PeerTls(Issuer, MemberCase):
         self.assertEqual([name for name in names if self.admits(name)], ["elsewhere"])
 
     def test_a_member_talks_only_to_a_server_with_the_right_certificate(self):
-        self.issue_authority("other-ca")
+        issue_authority(self, "other-ca")
         for options, reason in (({"issuer": "other-ca"}, "local issuer"), ({"hosts": "IP:192.0.2.1"}, "IP address mismatch"),
                                 ({"usage": "clientAuth"}, "purpose")):
-            self.issue_host("m2", **options)
+            issue_host(self, "m2", **options)
             for name in ("m2", "m1"):
                 self.run_member(name, *self.first_start(name, ["m1", "m2"]), wait=False)
             self.wait_for_log("m1", reason)
@@ -76,12 +76,12 @@ class PeerTls(Issuer, MemberCase):
         self.assertTrue(self.admits("m2"))
 
     def test_a_revocation_cuts_a_member_off_and_a_renewal_brings_it_back(self):
-        self.revoke()
+        revoke(self)
         self.bootstrap(["m1", "m2", "m3"], "--peer-crl-file=crl.pem")
-        self.revoke("m3")
+        revoke(self, "m3")
         self.await_metric("m3", "etcd_server_has_leader", lambda has: not has)
         self.eventually(f"etcdctl --endpoints 127.0.0.1:{self.ports['m1']} put key value")
-        self.issue_host("m3")
+        issue_host(self, "m3")
         self.await_metric("m3", "etcd_server_has_leader", bool)
         self.assertEqual(self.ctl("m3", "get key"), "key\nvalue")
 

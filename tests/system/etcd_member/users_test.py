@@ -1,14 +1,14 @@
 """Users and roles work as in etcd, without key files."""
 from etcd_api.fixture import b64
 from etcd_member.fixture import READY, MemberCase
-from harness.certificates import Issuer
+from harness.certificates import issue_authority, issue_host
 from harness.cluster import wait_for
 
 SETUP = ("user add root:secret", "user grant-role root root", "role add app", "role grant-permission app --prefix readwrite app/",
          "user add alice:pw", "user grant-role alice app", "auth enable")
 
 
-class Users(Issuer, MemberCase):
+class Users(MemberCase):
     def test_passwords_and_tokens_hold_at_every_member_and_through_restarts(self):
         self.bootstrap(["m1", "m2"])
         self.assertEqual(self.ctl("m1", "user list"), "")
@@ -50,10 +50,10 @@ class Users(Issuer, MemberCase):
         self.ctl("m1", "get app/key")
 
     def test_a_certificate_may_do_everything_until_authentication_is_on_and_then_names_its_user(self):
-        self.issue_authority("ca")
+        issue_authority(self, "ca")
         for name in ("server", "root", "alice"):
-            self.issue_host(name)
-        self.issue_host("outsider", hosts="DNS:elsewhere", common_name="root")
+            issue_host(self, name)
+        issue_host(self, "outsider", hosts="DNS:elsewhere", common_name="root")
         url = f"https://127.0.0.1:{self.port_of('m1')}"
         self.run_member("m1", f"--listen-client-urls={url}", "--cert-file=server.crt", "--key-file=server.key", "--trusted-ca-file=ca.crt",
                         "--client-cert-auth", "--client-cert-allowed-hostname=127.0.0.1")

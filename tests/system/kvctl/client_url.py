@@ -3,7 +3,7 @@ import json
 
 from etcd_api.fixture import urls_at
 from etcd_member.fixture import MemberCase
-from harness.certificates import Issuer
+from harness.certificates import issue_authority, issue_host
 from harness.conditions import HOST
 
 USERS = ("user add root:secret", "user grant-role root root", "role add app", "role grant-permission app --prefix readwrite app/",
@@ -14,12 +14,12 @@ def certificate(name):
     return f"--cacert ca.crt --cert {name}.crt --key {name}.key"
 
 
-class ClientUrlCase(Issuer, MemberCase):
+class ClientUrlCase(MemberCase):
     def setUp(self):
         super().setUp()
-        self.issue_authority("ca")
+        issue_authority(self, "ca")
         for name in ("server", "root", "alice"):
-            self.issue_host(name)
+            issue_host(self, name)
 
     def url(self, name="m1"):
         return f"https://{HOST}:{self.port_of(name)}"

@@ -7,6 +7,7 @@ import unittest
 from contextlib import suppress
 
 from etcd_member.fixture import MemberCase
+from harness.certificates import issue_authority, issue_host
 from harness.cluster import PATIENCE, read_line
 from harness.conditions import HOST
 from kvctl.client_url import USERS, ClientUrlCase, certificate
@@ -44,7 +45,7 @@ class Certificates(Shells, ClientUrlCase):
         self.assertIn("may not write", shell("put other v"))
 
     def test_unix_sockets(self):
-        self.issue_host("server", "DNS:localhost,IP:127.0.0.1")
+        issue_host(self, "server", "DNS:localhost,IP:127.0.0.1")
         self.bootstrap(["m1"], f"--listen-client-urls={self.url()},unix://plain:0,unixs://localhost:0")
         for flags in ("unix://plain:0", "unix://$PWD/plain:0", f"unixs://localhost:0 {certificate('root')}"):
             self.assertEqual([self.sh(f"{tool} --endpoints {flags} put k v") for tool in ("kvctl", "etcdctl")], ["OK\n"] * 2)
@@ -53,7 +54,7 @@ class Certificates(Shells, ClientUrlCase):
 
     def test_only_a_plain_yes_skips_the_verification(self):
         self.bootstrap(["m1"])
-        self.issue_authority("other")
+        issue_authority(self, "other")
         command = self.kvctl("put k v").replace("ca.crt", "other.crt")
         self.sh(f"ETCDCTL_INSECURE_SKIP_TLS_VERIFY=true {command}")
         for refused in (f"ETCDCTL_INSECURE_SKIP_TLS_VERIFY=true {command} --insecure-skip-tls-verify=false",
@@ -87,7 +88,7 @@ class Certificates(Shells, ClientUrlCase):
 
         for names, expected in (("DNS:localhost", [True, True, False]), ("DNS:example.test", [False, False, True])):
             self.stop("m1")
-            self.issue_host("server", names)
+            issue_host(self, "server", names)
             self.run_member("m1")
             commands = ("kvctl -d example.test", "ETCDCTL_DISCOVERY_SRV=example.test kvctl", "kvctl -d example.test --insecure-discovery=false")
             self.assertEqual(list(map(succeeds, commands)), expected)

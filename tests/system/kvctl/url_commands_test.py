@@ -3,6 +3,7 @@ import re
 import urllib.request
 from dataclasses import dataclass
 
+from harness.certificates import issue_authority, issue_host
 from harness.cluster import PATIENCE, wait_for
 from harness.conditions import HOST
 from harness.ports import reserve_ports
@@ -138,8 +139,8 @@ class Commands(ClientUrlCase):
         self.assertEqual({each for each in commands if not any(f"{row.line} ".startswith(f"{each} ") for row in ROWS)}, OFFLINE)
 
     def test_each_caller_has_its_rights_of_etcds_api(self):
-        self.issue_authority("other")
-        self.issue_host("foreign", issuer="other", common_name="root")
+        issue_authority(self, "other")
+        issue_host(self, "foreign", issuer="other", common_name="root")
         plain = f"http://{HOST}:{reserve_ports(1)}"
         self.run_member("m1", f"--listen-client-urls={self.url()},{plain}", *self.first_start("m1", ["m1"]))
         self.add_users()

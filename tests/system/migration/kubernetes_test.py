@@ -12,7 +12,7 @@ import time
 
 from etcd_api.fixture import b64
 from etcd_member.kubernetes import kubernetes_program
-from harness.certificates import Issuer
+from harness.certificates import issue_authority, issue_host
 from harness.cluster import BOUNDS_SPEED, PATIENCE, wait_for
 from harness.ports import reserve_ports
 from migration.fixture import MigrationCase, reference_etcd
@@ -28,7 +28,7 @@ WRITERS = 4
 SECRETS = 500  # of 100 KB
 
 
-class Kubernetes(Issuer, MigrationCase):
+class Kubernetes(MigrationCase):
     scheme = "https"
 
     def url(self, name, host=ADVERTISED):
@@ -129,9 +129,9 @@ class Kubernetes(Issuer, MigrationCase):
 
     def test_no_write_is_lost_and_no_cache_relists(self):
         self.env["PATH"] = f"{reference_etcd()}:{self.env['PATH']}"
-        self.issue_authority("ca")
-        self.issue_host("server", f"IP:{LOCAL},IP:{ADVERTISED}")
-        self.issue_host("client", common_name="kube-apiserver-etcd-client")
+        issue_authority(self, "ca")
+        issue_host(self, "server", f"IP:{LOCAL},IP:{ADVERTISED}")
+        issue_host(self, "client", common_name="kube-apiserver-etcd-client")
         self.start_etcd(3, *FLAGS)
         self.start_apiserver()
         for number in range(SECRETS):

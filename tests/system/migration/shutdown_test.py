@@ -1,18 +1,18 @@
 """A cutover by SIGTERM. etcd 3.5 then serves its open streams for seconds, whereas Debian's 3.4 exits at once."""
-from harness.certificates import Issuer
+from harness.certificates import issue_authority, issue_host
 from harness.cluster import PATIENCE
 from migration.fixture import FINISHED, MigrationCase, reference_etcd
 
 
-class Shutdown(Issuer, MigrationCase):
+class Shutdown(MigrationCase):
     def setUp(self):
         self.etcd_programs = self.etcd_programs or reference_etcd()
         super().setUp()
 
     def start_with_tls(self, count=1, *flags):
         self.scheme = "https"
-        self.issue_authority("ca")
-        self.issue_host("server")
+        issue_authority(self, "ca")
+        issue_host(self, "server")
         self.env["ETCDCTL_CACERT"] = self.env["SSL_CERT_FILE"] = "ca.crt"
         flags = ("--cert-file=server.crt", "--key-file=server.key", *flags)
         self.start_etcd(count, *flags)

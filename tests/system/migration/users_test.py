@@ -1,13 +1,13 @@
 """Users, roles, passwords and the authentication switch move to kvbus and back."""
 from etcd_member.users_test import SETUP
-from harness.certificates import Issuer
+from harness.certificates import issue_authority, issue_host
 from migration.fixture import MigrationCase
 
 ROOT = "--user root:secret"
 LONG = "ü" * 36  # the 72 bytes that bcrypt reads
 
 
-class Users(Issuer, MigrationCase):
+class Users(MigrationCase):
     def add_users(self):
         for command in (f"user add long:{LONG}", "user add certified --no-password", "role add root", *SETUP):
             self.ctl("m1", command)
@@ -83,10 +83,10 @@ class Users(Issuer, MigrationCase):
 
     def test_through_mutual_tls(self):
         self.scheme = "https"
-        self.issue_authority("ca")
-        self.issue_authority("other")
-        self.issue_host("server")
-        self.issue_host("foreign", issuer="other")
+        issue_authority(self, "ca")
+        issue_authority(self, "other")
+        issue_host(self, "server")
+        issue_host(self, "foreign", issuer="other")
         tls = ("--cert-file=server.crt", "--key-file=server.key", "--trusted-ca-file=ca.crt", "--client-cert-auth")
         self.start_etcd(1, *tls)
         self.start_kvbus(*tls)

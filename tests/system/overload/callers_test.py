@@ -3,17 +3,17 @@ import json
 import re
 
 from etcd_member.fixture import MemberCase
-from harness.certificates import Issuer
+from harness.certificates import issue_authority, issue_host
 from harness.cluster import SLOW_DISK, wait_for
 from harness.conditions import HOST
 
 
-class Callers(Issuer, MemberCase):
+class Callers(MemberCase):
     def setUp(self):
         super().setUp()
-        self.issue_authority("ca")
-        self.issue_host("server")
-        self.issue_host("scheduler")
+        issue_authority(self, "ca")
+        issue_host(self, "server")
+        issue_host(self, "scheduler")
         self.url = f"https://{HOST}:{self.port_of('m1')}"
         self.run_member("m1", f"--listen-client-urls={self.url}", "--cert-file=server.crt", "--key-file=server.key", "--trusted-ca-file=ca.crt",
                         "--client-cert-auth", "--audit=writes", f"--audit-file={self.dir}/audit.json",

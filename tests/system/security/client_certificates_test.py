@@ -3,7 +3,7 @@ import http.client
 import ssl
 
 from etcd_api.fixture import ROOT_KEY, EtcdCase
-from harness.certificates import AUTHORITY, Issuer
+from harness.certificates import AUTHORITY, issue, revoke
 from harness.cluster import PATIENCE, wait_for
 
 TLS = 'cert-file = "live/server.crt"\nkey-file = "live/server.key"\ntrusted-ca-file = "trusted.pem"\n'
@@ -13,16 +13,16 @@ def etcdctl(name):
     return f"etcdctl --command-timeout {PATIENCE}s --dial-timeout {PATIENCE}s --cacert ca.crt --cert {name}.crt --key {name}.key"
 
 
-class Certificates(Issuer, EtcdCase):
+class Certificates(EtcdCase):
     def setUp(self):
         super().setUp()
-        self.issue("ca", issuer=None, extensions=AUTHORITY)
+        issue(self, "ca", issuer=None, extensions=AUTHORITY)
         self.issue_server("first")
         self.sh("ln -s first live; cp ca.crt trusted.pem")
 
     def issue_server(self, folder, **options):
         (self.dir / folder).mkdir()
-        self.issue(f"{folder}/server", f"/CN={folder}", extensions="subjectAltName=IP:127.0.0.1", **options)
+        issue(self, f"{folder}/server", f"/CN={folder}", extensions="subjectAltName=IP:127.0.0.1", **options)
 
     def connect_as(self, name):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -50,10 +50,10 @@ class Certificates(Issuer, EtcdCase):
         self.needs_etcd()
         self.serve(keys=True, scheme="https", section=TLS + ROOT_KEY + "client-cert-auth = true\n")
         self.add_alice()
-        self.issue("root")
+        issue(self, "root")
         self.sh(f"{etcdctl('root')} user add system:app --no-password; {etcdctl('root')} user grant-role system:app app")
         for subject in ("/CN=root/CN=alice", "/DC=example/CN=Users/CN=alice", "/CN=system:app"):
-            self.issue("client", subject)
+            issue(self, "client", subject)
             self.sh(f"{etcdctl('client')} put app/k v")
             self.says(f"{etcdctl('client')} put other v", 1, "permission denied")
 
@@ -63,7 +63,7 @@ class Certificates(Issuer, EtcdCase):
         self.serve(keys=True, scheme="https", settings='audit = "changes"\n', section=TLS + ROOT_KEY + "client-cert-auth = true\n")
         self.add_alice()
         for name in ("bob", "carol"):
-            self.issue(name)
+            issue(self, name)
             self.sh(f"{etcdctl(name)} member list")
         self.sh("kvctl user add bob; kvctl user grant-role bob app; kvctl user add carol")
         # Carol's login shows that the API has noticed the change. A denied call of Bob's would have told it too.
@@ -71,17 +71,17 @@ class Certificates(Issuer, EtcdCase):
         self.sh(f"{etcdctl('bob')} put app/k v")
 
     def test_revocation_covers_the_chain_and_open_connections_and_nobody_else(self):
-        self.issue("second", issuer=None, extensions=AUTHORITY)
-        self.issue("intermediate", extensions=AUTHORITY)
+        issue(self, "second", issuer=None, extensions=AUTHORITY)
+        issue(self, "intermediate", extensions=AUTHORITY)
         for name, issuer in (("a", "ca"), ("b", "second"), ("c", "intermediate")):
-            self.issue(name, issuer=issuer)
+            issue(self, name, issuer=issuer)
         self.sh("cat second.crt >>trusted.pem; cat intermediate.crt >>c.crt")
-        self.revoke()
+        revoke(self)
         self.serve(scheme="https", section=TLS + 'client-crl-file = "crl.pem"\n')
         self.assertRegex(self.handshake(), r"Acceptable client certificate CA names\n(CN ?= ?(ca|second)\n){2}")
         connections = [self.connect_as(name) for name in "abc"]
         self.assertTrue(all(map(self.is_served, connections)))
-        self.revoke("a", "intermediate")
+        revoke(self, "a", "intermediate")
         wait_for(lambda: self.admitted("a", "b", "c") == ["b"], self.logs)
         self.assertEqual([*map(self.is_served, connections)], [False, True, False])
         self.sh("truncate -s 100 crl.pem")
@@ -89,22 +89,22 @@ class Certificates(Issuer, EtcdCase):
         self.assertEqual(self.admitted("a", "b", "c"), ["b"])
 
     def test_every_list_of_a_file_counts_also_beside_a_broken_renewal(self):
-        self.revoke()
+        revoke(self)
         self.sh("openssl crl -in crl.pem -outform DER -out empty.der; cp crl.pem empty.pem; cp crl.pem lists")
         self.serve(scheme="https", section=TLS + 'client-crl-file = "lists"\n')
         self.sh("cp ca.key live/server.key")
         for number, script in enumerate(("cat empty.der; openssl crl -outform DER", "cat empty.pem; openssl crl -outform DER",
                                          "cat empty.pem; openssl crl -text | sed 's/^/  /; s/$/\\r/'")):
             name = f"client{number}"
-            self.issue(name)
+            issue(self, name)
             wait_for(lambda: self.admitted(name), self.logs)
-            self.revoke(name)
+            revoke(self, name)
             self.sh(f"({script}) <crl.pem >next; mv next lists")
             wait_for(lambda: not self.admitted(name) and not self.admitted(name), self.logs)
 
     def test_removing_an_authority_closes_its_connections(self):
-        self.issue("second", issuer=None, extensions=AUTHORITY)
-        self.issue("client")
+        issue(self, "second", issuer=None, extensions=AUTHORITY)
+        issue(self, "client")
         self.serve(scheme="https", section=TLS)
         connection = self.connect_as("client")
         self.assertTrue(self.is_served(connection))
@@ -114,12 +114,12 @@ class Certificates(Issuer, EtcdCase):
 
     def test_subjects_purposes_and_dates(self):
         no_identifiers = "authorityKeyIdentifier=none\nsubjectKeyIdentifier=none"
-        self.issue("namesake", "/CN=ca", extensions=no_identifiers)
-        self.issue("impostor", "/CN=ca", issuer=None, extensions=no_identifiers)
-        self.issue("expired", "/CN=ca", extensions=no_identifiers, days=0)
-        self.issue("any", extensions="extendedKeyUsage=anyExtendedKeyUsage")
-        self.issue("server", extensions="extendedKeyUsage=serverAuth")
-        self.issue("below-leaf", issuer="any")
+        issue(self, "namesake", "/CN=ca", extensions=no_identifiers)
+        issue(self, "impostor", "/CN=ca", issuer=None, extensions=no_identifiers)
+        issue(self, "expired", "/CN=ca", extensions=no_identifiers, days=0)
+        issue(self, "any", extensions="extendedKeyUsage=anyExtendedKeyUsage")
+        issue(self, "server", extensions="extendedKeyUsage=serverAuth")
+        issue(self, "below-leaf", issuer="any")
         self.sh("cat any.crt >>below-leaf.crt; sleep 1")
         self.serve(scheme="https", section=TLS + 'tls-min-version = "TLS1.3"\n')
         self.assertEqual(self.admitted("namesake", "impostor", "expired", "any", "server", "below-leaf"), ["namesake", "any"])

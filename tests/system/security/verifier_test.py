@@ -1,5 +1,6 @@
 """All five users of the verifier judge the table alike. verifier_control_test.py runs it against etcd."""
 from etcd_member.fixture import KVBUS_ETCD
+from harness.certificates import issue, issue_authority, issue_host
 from kvctl.client_url import ClientUrlCase
 from security.certificate_table import CLIENT, PEER, SERVER, TableCase
 
@@ -23,16 +24,16 @@ class Table(TableCase):
 
 class Advice(ClientUrlCase):
     def test_a_refusal_says_how_to_fix_the_certificate(self):
-        self.issue("ca", "/CN=ca", None, "keyUsage=keyCertSign")
+        issue(self, "ca", "/CN=ca", None, "keyUsage=keyCertSign")
         for name in ("server", "root"):
-            self.issue_host(name)
+            issue_host(self, name)
         self.bootstrap(["m1"])
         self.attempt(self.kvctl("--insecure-skip-tls-verify get k"))
         self.wait_for_log("m1", "basicConstraints=critical,CA:TRUE")
         self.says(self.kvctl("get k"), 4, "issue the CA's certificate again with basicConstraints=critical,CA:TRUE")
         self.stop("m1")
-        self.issue_authority("ca")
-        self.issue_host("root")
-        self.issue_host("server", common_name="localhost")
+        issue_authority(self, "ca")
+        issue_host(self, "root")
+        issue_host(self, "server", common_name="localhost")
         self.run_member("m1")
         self.says(self.kvctl(f"--endpoints https://localhost:{self.ports['m1']} get k"), 4, "subjectAltName=DNS:localhost")

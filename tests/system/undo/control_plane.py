@@ -11,6 +11,7 @@ import time
 from console.page import PageCase
 from etcd_member.kubeadm_test import HOSTS, KubeadmCase
 from etcd_member.kubernetes import conda_program, kubernetes_program
+from harness.certificates import issue_authority
 from harness.cluster import wait_for
 from manual.pages import SOURCE, sections_of
 
@@ -35,7 +36,7 @@ class ControlPlaneCase(KubeadmCase, PageCase):
         self.manager = kubernetes_program("kube-controller-manager")
         (self.dir / "bin/kubectl").symlink_to(kubernetes_program("kubectl"))
         self.start_members()
-        self.issue_authority("ca")
+        issue_authority(self, "ca")
         self.start_apiserver(1)
         self.env["KUBECONFIG"] = str(self.dir / "kubeconfig")
         self.sh("kubectl config set-cluster test --server https://10.0.0.1:6443 --certificate-authority ca.crt; "

@@ -8,6 +8,7 @@ import time
 from contextlib import closing, contextmanager
 
 from etcd_member.kubernetes import kubernetes_program
+from harness.certificates import issue_host
 from harness.cluster import BOUNDS_SPEED, SLOW_DISK, wait_for
 from harness.conditions import HOST
 from harness.ports import reserve_ports
@@ -82,7 +83,7 @@ class Kubernetes(DistantCase):
     """Each member has its own API server, as under kubeadm."""
 
     def start_apiservers(self):
-        self.issue_host("api")
+        issue_host(self, "api")
         (self.dir / "tokens").write_text("token,admin,1,system:masters\n")
         self.tls, self.api_ports = ssl.create_default_context(cafile=self.dir / "ca.crt"), {}
         for name in self.names:

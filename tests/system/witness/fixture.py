@@ -2,6 +2,7 @@
 import json
 
 from conditions.forms import KvbusEtcdForm
+from harness.certificates import issue_authority, issue_host
 from harness.cluster import wait_for
 
 
@@ -10,8 +11,8 @@ class WitnessCase(KvbusEtcdForm):
         return [*super().flags_of(name), *["--witness"] * name.startswith("w")]
 
     def found_with_witness(self, count=2):
-        self.issue_authority("ca")
-        self.issue_host("peer")
+        issue_authority(self, "ca")
+        issue_host(self, "peer")
         self.names = [f"n{number}" for number in range(1, count + 1)]
         self.bootstrap([*self.names, "w"], "--initial-witness=w")
 

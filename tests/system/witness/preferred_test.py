@@ -1,6 +1,7 @@
 """leader-priority. A member must be healthy for 15 s before it gets the leadership."""
 import time
 
+from harness.certificates import issue_authority, issue_host
 from harness.cluster import wait_for
 from witness.fixture import WitnessCase
 
@@ -12,8 +13,8 @@ class Preferred(WitnessCase):
         return [*super().flags_of(name), f"--leader-priority={5 if name == 'n3' else 0}"]
 
     def start_without_preferred_leader(self):
-        self.issue_authority("ca")
-        self.issue_host("peer")
+        issue_authority(self, "ca")
+        issue_host(self, "peer")
         self.names = ["n1", "n2", "n3"]
         self.bootstrap(self.names[:2], absent=["n3"])
         self.run_member("n3", *self.first_start("n3", self.names))
