@@ -4,7 +4,7 @@ import re
 import subprocess
 
 from etcd_api.fixture import EtcdCase
-from harness.certificates import Issuer
+from harness.certificates import issue_authority, issue_host
 from harness.cluster import BUILD, PATIENCE
 from manual.pages import SOURCE, sections_of
 
@@ -13,7 +13,7 @@ GO = f"GO111MODULE=off GOPATH=/usr/share/gocode CGO_ENABLED=0 GOCACHE={BUILD}/co
 COMMANDS = {"python": "python3 example.py", "go": f"{GO} example.go", "nodejs": "node example.mjs", "curl": "bash example.sh"}
 
 
-class Examples(Issuer, EtcdCase):
+class Examples(EtcdCase):
     def save(self, section, name):
         (self.dir / name).write_text(re.search(r"(?s)```\w+\n(.*?)```", sections_of(SOURCE / "deploy/CLIENTS.md")[section])[1])
 
@@ -34,9 +34,9 @@ class Examples(Issuer, EtcdCase):
         self.run_each()
 
     def test_with_mutual_tls(self):
-        self.issue_authority("ca")
-        self.issue_host("server", "DNS:localhost")
-        self.issue_host("client")
+        issue_authority(self, "ca")
+        issue_host(self, "server", "DNS:localhost")
+        issue_host(self, "client")
         self.serve(scheme="https", section="".join(f'{setting}-file = "{self.dir / name}"\n' for setting, name in (
             ("cert", "server.crt"), ("key", "server.key"), ("trusted-ca", "ca.crt"))))
         self.env["TLS"] = str(self.dir)
