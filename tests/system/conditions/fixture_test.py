@@ -3,17 +3,16 @@ import socket
 import sys
 import time
 
-from harness.cluster import Cluster, wait_for
+from harness.cluster import Cluster, ClusterCase, wait_for
 from harness.conditions import ADDRESS, CONDITION
 from harness.surroundings import OUTAGE_SECONDS
-from security.fixture import SecureCase
 
 
 def python(script):
     return [sys.executable, "-uc", "import os, signal, socket, time\n" + script]
 
 
-class Fixture(SecureCase):
+class Fixture(ClusterCase):
     """Only the tests of the selected condition are defined, since a skipped test fails a tier."""
     partitions = True
 

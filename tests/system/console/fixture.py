@@ -4,12 +4,13 @@ import json
 import re
 
 from etcd_api.fixture import EtcdCase
+from security.fixture import add_alice
 
 
 class ConsoleCase(EtcdCase):
     def found_cluster(self, count):
         self.start_all(self.configure(count, keys=True))
-        self.add_alice()
+        add_alice(self)
 
     def start_console(self, flags=""):
         """Returns its address."""

@@ -11,6 +11,7 @@ import subprocess
 from etcd_api.fixture import EtcdCase, b64, prefix, text_of, with_kvetcd
 from harness.cluster import KVD, PATIENCE, SERVES_ETCD, read_line, wait_for
 from harness.ports import reserve_ports
+from security.fixture import add_alice
 
 VALUE_BYTES_MAX = (10 << 20) - (64 << 10)
 
@@ -308,7 +309,7 @@ class Users(EtcdCase):
 
     def test_each_call_is_its_own_users(self):
         self.serve(keys=True)
-        self.add_alice()
+        add_alice(self)
         alice, root = self.log_in("alice"), self.log_in("root")
         self.put("other", "v", **root)
         self.put("app/k", "v", **alice)
@@ -319,7 +320,7 @@ class Users(EtcdCase):
     # etcd's issue 10131: a watch that has lost its user must not just fall silent.
     def test_a_watch_ends_with_its_permission_but_not_with_its_token(self):
         self.serve(keys=True)
-        self.add_alice()
+        add_alice(self)
         watch = self.watch(create(prefix("app/")), **self.log_in("alice"))
         next(watch)
         revision = self.put("app/k", "v", **self.log_in("alice"))  # with a new password

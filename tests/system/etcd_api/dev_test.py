@@ -1,13 +1,12 @@
 """`kvd dev --etcd` runs one process for each member, as README's tour shows."""
 import re
 
-from harness.cluster import PATIENCE
+from harness.cluster import PATIENCE, ClusterCase
 from harness.ports import reserve_ports
 from harness.processes import unit_of
-from security.fixture import SecureCase
 
 
-class Dev(SecureCase):
+class Dev(ClusterCase):
     def setUp(self):
         super().setUp()
         self.port = reserve_ports(24)

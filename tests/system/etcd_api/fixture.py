@@ -5,13 +5,13 @@ import http.client
 import json
 import socket
 import struct
+import unittest
 from contextlib import closing, suppress
 from pathlib import Path
 
-from harness.cluster import BUILD, KVD, PATIENCE
+from harness.cluster import BUILD, KVD, PATIENCE, Cluster
 from harness.conditions import ADDRESS, CONDITION, HOST, HOSTS
 from harness.ports import reserve_ports
-from security.fixture import SecureCase
 
 KVETCD = KVD.with_name("kvetcd")
 DEBIANS = BUILD / "etcd/usr/bin"  # the ctest fixture fetch_etcd unpacks etcd and etcdctl there
@@ -62,12 +62,12 @@ def with_kvetcd(test):
     return run
 
 
-class EtcdCase(SecureCase):
+class EtcdCase(Cluster, unittest.TestCase):
     """Node NAME serves etcd's API at the port ports[NAME]. With `has_kvetcd`, the separate process NAME.etcd does."""
     has_kvetcd = False
 
     def setUp(self):
-        super().setUp()
+        self.enterContext(self)
         self.env["PATH"] += f":{DEBIANS}"
         self.ports = {}
 

@@ -6,6 +6,7 @@ import signal
 import subprocess
 import tempfile
 import time
+import unittest
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import ExitStack
 from pathlib import Path
@@ -223,3 +224,8 @@ class Cluster:
         if key_file:
             self.sh(f"cp {key_file} {name}/kvd.key")
         self.start(name, **options)
+
+
+class ClusterCase(Cluster, unittest.TestCase):
+    def setUp(self) -> None:
+        self.enterContext(self)

@@ -5,8 +5,9 @@ import random
 import re
 from pathlib import Path
 
+from harness.cluster import ClusterCase
 from kvctl.fixture import KvctlCase
-from security.fixture import SecureCase
+from security.fixture import add_alice
 
 
 class Listing(KvctlCase):
@@ -44,10 +45,10 @@ class Listing(KvctlCase):
         self.sh("kvctl history fold; kvctl history folder/a")
 
 
-class ListingAsAUser(SecureCase):
+class ListingAsAUser(ClusterCase):
     def test_only_readable_keys_are_listed(self):
         self.found(1)
-        self.add_alice()
+        add_alice(self)
         self.sh("for key in app/a apple shared/a shared/b; do kvctl put $key v; done; kvctl role grant-permission app read shared/b")
         self.assertEqual(self.sh("kvctl --keys alice.key tree"), "(all keys)\n├── app/ (1)\n│   └── a\n└── shared/ (1)\n    └── b\n")
         self.says("kvctl --keys alice.key ls other/", 4, "may read no key")

@@ -1,14 +1,15 @@
 """Named contexts, with two clusters."""
 import json
 
-from security.fixture import SecureCase
+from harness.cluster import ClusterCase
+from security.fixture import add_alice
 
 
-class Contexts(SecureCase):
+class Contexts(ClusterCase):
     def setUp(self):
         super().setUp()
         self.found(1)
-        self.add_alice()
+        add_alice(self)
         self.sh("kvctl put app/name secure")
         self.endpoint, = self.configure_without_keys(["plain"])
         del self.env["KVCTL_ENDPOINTS"]

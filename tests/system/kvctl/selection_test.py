@@ -3,10 +3,9 @@ import itertools
 import json
 import re
 
-from harness.cluster import wait_for
+from harness.cluster import ClusterCase, wait_for
 from harness.conditions import HOST
 from harness.ports import reserve_ports
-from security.fixture import SecureCase
 
 # In their order of precedence. Each is a flag, a variable, or a command that runs before.
 WAYS = {
@@ -25,7 +24,7 @@ REFUSED = {("--endpoints", "--keys"), ("--keys", "--context URL"), ("--keys", "K
 WHO = "get who --print-value-only"
 
 
-class Selection(SecureCase):
+class Selection(ClusterCase):
     def setUp(self):
         super().setUp()
         for name in ("dev", "prod"):

@@ -7,8 +7,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from harness.cluster import BUILD, PATIENCE, wait_for
-from security.fixture import SecureCase
+from harness.cluster import BUILD, PATIENCE, ClusterCase, wait_for
 
 SOURCE = Path(__file__).resolve().parents[3]
 SLOW_DISK = BUILD / "tests/system/libpreload_slow_disk.so"
@@ -48,7 +47,7 @@ def queries():
     return panels, re.findall(r"expr: (.*)", (SOURCE / "deploy/prometheus/alerts.yml").read_text())
 
 
-class OperatedCase(SecureCase):
+class OperatedCase(ClusterCase):
     def operate(self, count=3, settings="", environment=()):
         """NAME in the settings is each node's name."""
         self.names = [f"n{number}" for number in range(1, count + 1)]

@@ -6,6 +6,7 @@ import subprocess
 
 from harness.cluster import wait_for
 from kvd.fixture import SOURCE, OperatedCase, prometheus_program, queries
+from security.fixture import add_alice
 
 
 class Seeing(OperatedCase):
@@ -61,7 +62,7 @@ class Seeing(OperatedCase):
 
     def test_clients_are_listed_and_closed_and_slow_requests_logged(self):
         self.operate(1)
-        self.add_alice()
+        add_alice(self)
         self.in_background("kvctl --keys alice.key watch app/ --prefix")
         watching = []
         def watches(but=None):
@@ -84,7 +85,7 @@ class Seeing(OperatedCase):
 
     def test_du(self):
         self.operate(1)
-        self.add_alice()
+        add_alice(self)
         self.sh("kvbench load --prefix big/ --keys 10000 --value-size 100; kvctl put app/a:1 old; kvctl put app/a:1 new;"
                 "kvctl put app/a:2 x; kvctl put $'\\xff\\e' x; kvctl put gone/1 x; kvctl del gone/1")
         rows = self.rows("du")

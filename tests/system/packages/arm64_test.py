@@ -1,14 +1,14 @@
 """The packages for arm64, under qemu. The cross build takes a quarter of an hour."""
 import subprocess
 
+from harness.cluster import ClusterCase
 from kvd.fixture import SOURCE, with_library
-from security.fixture import SecureCase
 
 CROSS = SOURCE / "build-arm64"
 QEMU = ["qemu-aarch64-static", "-L", str(CROSS / "sysroot")]
 
 
-class Arm64(SecureCase):
+class Arm64(ClusterCase):
     def test_the_unit_tests_pass(self):
         with_library("prepare_arm64 && configure arm64 -DKVBUS_TESTS=ON && build arm64 tests_unit").check_returncode()
         for program in sorted(CROSS.glob("bin/unit_*")):

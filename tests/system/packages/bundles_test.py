@@ -8,13 +8,12 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from harness.cluster import BUILD
+from harness.cluster import BUILD, ClusterCase
 from harness.ports import reserve_ports
 from kvd.fixture import SOURCE
-from security.fixture import SecureCase
 
 
-class Bundles(SecureCase):
+class Bundles(ClusterCase):
     @classmethod
     def setUpClass(cls):
         cls.made = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))

@@ -4,12 +4,11 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from harness.cluster import KVCTL, KVD, wait_for
+from harness.cluster import KVCTL, KVD, ClusterCase, wait_for
 from harness.ports import reserve_ports
-from security.fixture import SecureCase
 
 
-class BundledLoader(SecureCase):
+class BundledLoader(ClusterCase):
     def setUp(self):
         super().setUp()
         libraries = self.sh(f"mkdir lib; ldd {KVD}")

@@ -5,6 +5,7 @@ import ssl
 from etcd_api.fixture import ROOT_KEY, EtcdCase
 from harness.certificates import AUTHORITY, issue, revoke
 from harness.cluster import PATIENCE, wait_for
+from security.fixture import add_alice
 
 TLS = 'cert-file = "live/server.crt"\nkey-file = "live/server.key"\ntrusted-ca-file = "trusted.pem"\n'
 
@@ -49,7 +50,7 @@ class Certificates(EtcdCase):
     def test_the_last_common_name_is_the_user(self):
         self.needs_etcd()
         self.serve(keys=True, scheme="https", section=TLS + ROOT_KEY + "client-cert-auth = true\n")
-        self.add_alice()
+        add_alice(self)
         issue(self, "root")
         self.sh(f"{etcdctl('root')} user add system:app --no-password; {etcdctl('root')} user grant-role system:app app")
         for subject in ("/CN=root/CN=alice", "/DC=example/CN=Users/CN=alice", "/CN=system:app"):
@@ -61,7 +62,7 @@ class Certificates(EtcdCase):
         self.has_kvetcd = True  # Only a separate kvetcd caches the users of certificates.
         self.needs_etcd()
         self.serve(keys=True, scheme="https", settings='audit = "changes"\n', section=TLS + ROOT_KEY + "client-cert-auth = true\n")
-        self.add_alice()
+        add_alice(self)
         for name in ("bob", "carol"):
             issue(self, name)
             self.sh(f"{etcdctl(name)} member list")

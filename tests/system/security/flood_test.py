@@ -15,6 +15,7 @@ from collections import deque
 import msgpack
 import zmq
 
+from security.fixture import add_alice
 from security.strangers_test import StrangersCase
 
 SECONDS = int(os.environ.get("KVBUS_TEST_SECONDS", 60))
@@ -53,7 +54,7 @@ class Flood(StrangersCase):
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
         self.context.set(zmq.MAX_SOCKETS, 4 * IDLE)
         self.found(3, "--history-bytes=1MiB")
-        self.add_alice()
+        add_alice(self)
         self.sh("kvctl move-leader n1")
         key = self.key("alice.key")
         url = key["endpoints"][0]

@@ -3,12 +3,12 @@ import json
 import re
 import subprocess
 
-from harness.cluster import KVD, PATIENCE, read_line, wait_for
+from harness.cluster import KVD, PATIENCE, ClusterCase, read_line, wait_for
 from harness.ports import reserve_ports
-from security.fixture import SecureCase
+from security.fixture import add_alice
 
 
-class Files(SecureCase):
+class Files(ClusterCase):
     def test_a_node_refuses_a_key_file_that_is_wrong(self):
         self.sh("kvctl keys create n1=10.0.0.1 n2=10.0.0.2; cp n1/kvd.key good")
         check = "kvd --config n1/kvd.toml --check-config"
@@ -50,10 +50,10 @@ class Files(SecureCase):
             self.assertEqual(self.attempt(line.removeprefix("Try:") + "kvctl user list").returncode, 0 if flags else 4)
 
 
-class Users(SecureCase):
+class Users(ClusterCase):
     def test_from_a_new_user_to_its_deletion(self):
         self.found(1, "--audit=writes", "--audit-file=audit")
-        self.add_alice()
+        add_alice(self)
         alice = "kvctl --keys alice.key"
         self.sh(f"{alice} put app/k secret-value; {alice} lock app/l true; {alice} endpoint health; {alice} member list")
         self.says(f"{alice} get '' --prefix", 4, "user alice may not read all keys")
@@ -87,7 +87,7 @@ class Users(SecureCase):
 
     def test_mistakes_lock_nobody_out(self):
         self.found(1)
-        self.add_alice()
+        add_alice(self)
         for command, status, complaint in [
                 ("user delete root", 4, "no user with the role root and a key would be left"),
                 ("user revoke-role root root", 4, "would be left"),
@@ -111,7 +111,7 @@ class Users(SecureCase):
 
     def test_passwords(self):
         self.found(1)
-        self.add_alice()
+        add_alice(self)
         self.sh("kvctl user add door; kvctl user passwd alice --interactive=false", "pä:ss word\r\n".encode())
         door = "kvctl --keys door.key"
         self.says(f"{door} put app/k v", 4, "user door may not write")
@@ -128,7 +128,7 @@ class Users(SecureCase):
 
     def test_users_outlive_restarts_snapshots_and_restores(self):
         self.found(1)
-        self.add_alice()
+        add_alice(self)
         self.sh("kvctl --keys alice.key put app/k v; kvctl snapshot save b.kvb; kvctl user add bob")
         self.restart("n1")
         self.assertEqual(self.sh("kvctl user list"), "alice\nbob\nroot\n")
@@ -159,7 +159,7 @@ class Users(SecureCase):
         self.assertEqual(self.sh(f"kvctl --endpoints 127.0.0.1:{port} get app/k"), "app/k\nv\n")
 
 
-class Nodes(SecureCase):
+class Nodes(ClusterCase):
     def test_an_outdated_file_brings_no_removed_key_back(self):
         self.found(1)
         self.sh("kvctl keys renew cluster --dir new; cp n1/kvd.key old.key")

@@ -2,24 +2,24 @@
 import json
 import unittest
 
-from harness.cluster import PATIENCE, wait_for
+from harness.cluster import PATIENCE, ClusterCase, wait_for
 from harness.ports import reserve_ports
-from security.fixture import OLDER, SecureCase
+from security.fixture import OLDER, add_alice, check_writer, start_writer
 
 NAMES = ("n1", "n2", "n3")
 
 
-class Renewal(SecureCase):
+class Renewal(ClusterCase):
     def settled(self):
         self.eventually("kvctl keys list > list; ! grep -e restart -e next list")
 
     def test_keys_of_a_user_a_node_and_the_cluster(self):
         self.found()
-        self.add_alice()
-        steady, before = self.writer("steady"), self.writer("before", "--keys alice.key")
+        add_alice(self)
+        steady, before = start_writer(self, "steady"), start_writer(self, "before", "--keys alice.key")
         self.sh("kvctl user add-key alice")
-        after = self.writer("after", "--keys alice-2.key")
-        self.check(before, 1)
+        after = start_writer(self, "after", "--keys alice-2.key")
+        check_writer(self, before, 1)
         self.sh("kvctl user remove-key alice alice.key")
         self.says("kvctl --keys alice.key get app/k", 4, "does not know the key")
 
@@ -36,8 +36,8 @@ class Renewal(SecureCase):
             after.await_progress()
         self.settled()
         self.says("kvctl --keys alice-2.key --dial-timeout 300ms get app/k", 2, "server-key outdated")
-        self.check(steady, 1)
-        self.check(after, 1)
+        check_writer(self, steady, 1)
+        check_writer(self, after, 1)
 
     def test_a_node_that_missed_the_renewal_is_the_first_with_its_new_file(self):
         self.found()
@@ -50,7 +50,7 @@ class Renewal(SecureCase):
 
     def test_a_stolen_node_is_replaced(self):
         self.found()
-        writer = self.writer("steady")
+        writer = start_writer(self, "steady")
         self.sh(f"kvctl move-leader n2; kvctl keys add {self.place('n4')}")
         self.start("n4")
         self.sh("kvctl member replace n2 n4")
@@ -68,7 +68,7 @@ class Renewal(SecureCase):
         for name in ("n4", "n1", "n3"):
             self.restart(name, f"all/{name}/kvd.key")
         self.settled()
-        self.check(writer, 1)
+        check_writer(self, writer, 1)
 
     def test_a_node_that_was_away_follows_a_leader_it_never_knew_and_a_removed_one_ends(self):
         self.found()
@@ -85,7 +85,7 @@ class Renewal(SecureCase):
 
 
 @unittest.skipUnless((OLDER / "kvd").exists(), "ctest -R build_older_release builds the older release")
-class TakingUpKeys(SecureCase):
+class TakingUpKeys(ClusterCase):
     def test_a_cluster_of_the_first_release(self):
         ports = {name: reserve_ports(4) for name in NAMES}
         plain = "--endpoints " + ",".join(f"tcp://127.0.0.1:{port}" for port in ports.values())
@@ -99,7 +99,7 @@ class TakingUpKeys(SecureCase):
         for name in NAMES:
             configure(name, f'listen-client = "tcp://127.0.0.1:{ports[name]}"\n')
         self.start_all(NAMES, kvd=OLDER / "kvd")
-        old = self.writer("old", plain, OLDER / "kvctl")
+        old = start_writer(self, "old", plain, OLDER / "kvctl")
         for name in NAMES:
             self.restart(name)
         self.eventually(f"kvctl {plain} endpoint status -w json | jq -e 'all(.[]; .Status.level == .Status.readsLevel)'")
@@ -109,16 +109,16 @@ class TakingUpKeys(SecureCase):
         for name in NAMES:
             configure(name, lines[name])
             self.restart(name, wait=name != "n1")  # the first is alone with its keys
-        new = self.writer("new")
+        new = start_writer(self, "new")
         old.await_progress()
         self.assertIn("last request 0 s ago from 127.0.0.1", self.sh("kvctl keys list"))
         self.assertEqual(self.sh(f"kvctl {plain} member list").count(f":{ports['n2']},"), 1)
         self.says(f"kvctl {plain} user list", 4, "not for the port without keys")
-        self.check(old, 5)
+        check_writer(self, old, 5)
 
         wait_for(lambda: self.sh("kvctl keys list").count(": 0 connections") == 3, self.logs)
         for name in NAMES:
             configure(name, "".join(line for line in lines[name].splitlines(True) if "plain" not in line))
             self.restart(name)
         self.says(f"kvctl {plain} --dial-timeout 200ms get k", 2, "cannot reach any")
-        self.check(new, 5)
+        check_writer(self, new, 5)

@@ -15,8 +15,8 @@ import zmq
 import zmq.auth
 from zmq.utils.monitor import recv_monitor_message
 
-from harness.cluster import PATIENCE, read_line, wait_for
-from security.fixture import SecureCase
+from harness.cluster import PATIENCE, ClusterCase, read_line, wait_for
+from security.fixture import add_alice
 from security.namespaces import Namespaces, can_make_namespaces
 
 SESSION = [0, 0, 0]
@@ -49,7 +49,7 @@ def replies_at(dealer):
         yield from msgpack.Unpacker(io.BytesIO(dealer.recv()))
 
 
-class StrangersCase(SecureCase):
+class StrangersCase(ClusterCase):
     def setUp(self):
         super().setUp()
         self.context = zmq.Context()
@@ -157,7 +157,7 @@ class OnLoopback(StrangersCase):
 
     def test_the_example_of_the_protocol(self):
         self.found(1)
-        self.add_alice()
+        add_alice(self)
         self.sh("kvctl put app/greeting hello")
         example = Path(__file__).with_name("example.py")
         self.assertEqual(self.sh(f"/usr/bin/python3 {example} alice.key"), "hello\n")
@@ -167,7 +167,7 @@ class OnLoopback(StrangersCase):
 
     def test_a_claimed_identity_gets_no_replies_of_another_user(self):
         self.found(1)
-        self.add_alice()
+        add_alice(self)
         self.sh("kvctl user add eve")
         alice, eve = self.key("alice.key"), self.key("eve.key")
         watching, _ = self.connect(alice, alice["endpoints"][0], b"worker")
