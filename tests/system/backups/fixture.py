@@ -1,27 +1,43 @@
-"""Members beside the programs of etcd: Debian's, or with KVBUS_TEST_ETCD_TOOLS=reference those of etcd 3.5."""
+"""Saves and restores the members of a MemberCase with the programs of etcd."""
 import json
-import os
 
-from backups.restore_test import RestoreCase
-from etcd_member.fixture import READY
-from harness.cluster import BUILD
+from etcd_member.fixture import KVBUS_ETCD, NAMES, READY
 from harness.conditions import HOST
 
-USES_REFERENCE = os.environ.get("KVBUS_TEST_ETCD_TOOLS") == "reference"
+
+def run_etcd(case, name, *flags):
+    case.spawn("etcd", ["etcd", *case.flags_of(name), f"--advertise-client-urls=http://{HOST}:{case.port_of(name)}", *flags], READY)
 
 
-class RunbookCase(RestoreCase):
-    def setUp(self):
-        super().setUp()
-        if USES_REFERENCE:
-            self.env["PATH"] = f"{BUILD}/reference-etcd/usr/bin:{self.env['PATH']}"
+def revision_in(case, file):
+    return json.loads(case.sh(f"etcdctl snapshot status {file} -w json"))["revision"]
 
-    def run_etcd(self, name, *flags):
-        self.spawn("etcd", ["etcd", *self.flags_of(name), f"--advertise-client-urls=http://{HOST}:{self.port_of(name)}", *flags], READY)
 
-    def revision_in(self, file):
-        return json.loads(self.sh(f"etcdctl snapshot status {file} -w json"))["revision"]
+def findings(case, name):
+    found = case.attempt(f"kvctl --endpoints ipc://$PWD/{name}.etcd/kvbus.run/root doctor -w json").stdout
+    return {each["kind"]: each["finding"] for each in json.loads(found or "[]")}
 
-    def findings(self, name):
-        found = self.attempt(f"kvctl --endpoints ipc://$PWD/{name}.etcd/kvbus.run/root doctor -w json").stdout
-        return {each["kind"]: each["finding"] for each in json.loads(found or "[]")}
+
+def save_and_go_on(case, *flags, names=("m1",)):
+    """The snapshot has the key `saved`, and the stopped members also have `later`."""
+    case.bootstrap(names, *flags)
+    case.put("saved", "", node="m1")
+    case.ctl("m1", "snapshot save s.db")
+    case.put("later", "", node="m1")
+    for name in names:
+        case.stop(name)
+
+
+def restore(case, name, names, flags="", file="s.db"):
+    case.sh(f"etcdctl snapshot restore {file} --name {name} {' '.join(case.first_start(name, names))} {flags}")
+
+
+def refuses(case, name, text, *flags):
+    case.says(" ".join([str(KVBUS_ETCD), *case.flags_of(name), *flags]), 1, text)
+
+
+def assert_one_cluster(case):
+    for name in NAMES:
+        case.await_ready(name)
+        case.put(name, "", node=name)
+    case.assertEqual([case.keys(name) for name in NAMES], [[*NAMES, "saved"]] * 3)

@@ -6,8 +6,8 @@ import subprocess
 import time
 import unittest
 
-from backups.fixture import RunbookCase
-from etcd_member.fixture import KVBUS_ETCD, READY
+from backups.fixture import findings
+from etcd_member.fixture import KVBUS_ETCD, READY, MemberCase
 from harness.cluster import BUILD
 from harness.conditions import HOST
 
@@ -18,7 +18,7 @@ GRACE_SECONDS = 30
 STEP_SECONDS = 1800
 
 
-class LargeMember(RunbookCase):
+class LargeMember(MemberCase):
     def step(self, name, script):
         began = time.monotonic()
         subprocess.run(["bash", "-ec", script], cwd=self.dir, env=self.env, check=True, timeout=STEP_SECONDS, stdout=subprocess.DEVNULL)
@@ -62,7 +62,7 @@ class LargeMember(RunbookCase):
     def test_12_gb_stop_in_time_and_nothing_is_lost(self):
         self.load(12)
         expected = self.contents("m1")
-        print(self.findings("m1"))
+        print(findings(self, "m1"))
 
         began = time.monotonic()
         self.nodes["m1"].terminate()

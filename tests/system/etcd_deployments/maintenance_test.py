@@ -2,14 +2,14 @@
 import json
 from pathlib import Path
 
-from backups.fixture import RunbookCase
+from backups.fixture import restore, save_and_go_on
 from etcd_api.go_program import build_go_program
-from etcd_member.fixture import NAMES, READY
+from etcd_member.fixture import NAMES, READY, MemberCase
 from harness.cluster import wait_for
 from harness.conditions import HOST
 
 
-class OnKvbus(RunbookCase):
+class OnKvbus(MemberCase):
     def status(self, name):
         return json.loads(self.ctl(name, "endpoint status -w json"))[0]["Status"]
 
@@ -60,11 +60,11 @@ class OnKvbus(RunbookCase):
 
     def test_an_offline_defragmentation_and_a_copy_after_it(self):
         """The README of etcdutl."""
-        self.save_and_go_on()
+        save_and_go_on(self)
         self.sh("etcdutl defrag --data-dir m1.etcd; cp m1.etcd/member/snap/db copy.db")
         self.run_member("m1")
         self.assert_serves("m1", ["later", "saved"])
-        self.restore("m2", ["m2"], "--skip-hash-check", "copy.db")
+        restore(self, "m2", ["m2"], "--skip-hash-check", "copy.db")
         self.run_member("m2")
         self.assert_serves("m2", ["later", "saved"])
 

@@ -1,8 +1,9 @@
 """A member that returns does not build a state that the leader's snapshot is about to replace."""
 import json
 
-from backups.fixture import RunbookCase
+from backups.fixture import revision_in
 from etcd_api.fixture import urls_at
+from etcd_member.fixture import MemberCase
 from harness.certificates import issue_authority, issue_host
 from harness.conditions import HOST
 
@@ -12,7 +13,7 @@ SKIPS = "skips its state"
 TAKEN = "has taken a snapshot"
 
 
-class Return(RunbookCase):
+class Return(MemberCase):
     peer_scheme = "https"
 
     def setUp(self):
@@ -35,7 +36,7 @@ class Return(RunbookCase):
         self.run_member("m3")
         self.assertNotIn(SKIPS, self.log("m3"))
         self.stop("m3")
-        exported = self.revision_in(DATABASE)
+        exported = revision_in(self, DATABASE)
         known = self.log_length("m1")
         while self.log("m1")[known:].count(TAKEN) < 2:
             self.overwrite()
@@ -51,13 +52,13 @@ class Return(RunbookCase):
             refused = self.attempt(f"ETCDCTL_COMMAND_TIMEOUT=2s etcdctl --endpoints {HOST}:{self.ports['m3']} {command}")
             self.assertNotEqual(refused.returncode, 0, refused)
         self.stop("m3")
-        self.assertEqual(self.revision_in(DATABASE), exported)
+        self.assertEqual(revision_in(self, DATABASE), exported)
 
         self.run_member("m3", unreachable, "--heartbeat-interval=25", "--election-timeout=250", wait=False)
         for line in (SKIPS, "loads its own state", f"has {KEYS} keys"):
             self.wait_for_log("m3", line, self.log_starts["m3"])
         self.stop("m3")
-        self.assertEqual(self.revision_in(DATABASE), exported)
+        self.assertEqual(revision_in(self, DATABASE), exported)
 
         self.run_member("m3")
         self.assertRegex(self.log("m3")[self.log_starts["m3"]:], f"(?s){SKIPS}.*has installed a snapshot of {KEYS + 1} keys")

@@ -1,16 +1,18 @@
 """Members that kvbus-etcd runs from etcd's flags."""
 import json
+import os
 import re
 from pathlib import Path
 
 from etcd_api.fixture import EtcdCase, urls_at
-from harness.cluster import KVD, wait_for
+from harness.cluster import BUILD, KVD, wait_for
 from harness.conditions import CONDITION, HOST, HOSTS
 from kvd.fixture import fetch
 
 KVBUS_ETCD = KVD.with_name("kvbus-etcd")
 NAMES = ["m1", "m2", "m3"]
 READY = "ready to serve client requests"
+USES_REFERENCE = os.environ.get("KVBUS_TEST_ETCD_TOOLS") == "reference"  # etcd 3.5's programs instead of Debian's
 
 
 class MemberCase(EtcdCase):
@@ -20,6 +22,8 @@ class MemberCase(EtcdCase):
     def setUp(self):
         super().setUp()
         self.needs_etcd()
+        if USES_REFERENCE:
+            self.env["PATH"] = f"{BUILD}/reference-etcd/usr/bin:{self.env['PATH']}"
         self.log_starts = {}
         self.env["ETCDCTL_COMMAND_TIMEOUT"] = self.env["ETCDCTL_DIAL_TIMEOUT"] = "30s"
 

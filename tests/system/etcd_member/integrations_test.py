@@ -4,15 +4,15 @@ import time
 
 import websocket
 
-from backups.fixture import RunbookCase
 from etcd_api.fixture import b64, prefix, text_of
+from etcd_member.fixture import MemberCase
 from harness.certificates import issue_host
 from harness.cluster import PATIENCE, wait_for
 from harness.conditions import HOST
 from kvctl.client_url import ClientUrlCase
 
 
-class WebSockets(RunbookCase):
+class WebSockets(MemberCase):
     def setUp(self):
         super().setUp()
         self.run_member("m1")
@@ -58,7 +58,7 @@ class WebSockets(RunbookCase):
             self.assertIn("permission denied", self.ask(self.dial("watch", **options), create_request=prefix("other/"))["result"]["cancel_reason"])
 
 
-class Monitoring(RunbookCase):
+class Monitoring(MemberCase):
     def test_the_metrics_of_agents_count_what_happened(self):
         self.bootstrap_three()
         watch = self.m1.watch(key=b"k", range_end=b"l")

@@ -1,9 +1,10 @@
 """What tools compute from indexes, revisions and hashes comes out right."""
 import random
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
-from backups.fixture import RunbookCase
-from etcd_member.fixture import NAMES
+from backups.fixture import findings, restore, revision_in, run_etcd, save_and_go_on
+from etcd_member.fixture import NAMES, MemberCase
 from harness.cluster import wait_for
 
 
@@ -11,7 +12,7 @@ def revision_of(reply):
     return int(reply["header"]["revision"])
 
 
-class Revisions(RunbookCase):
+class Revisions(MemberCase):
     def test_the_index_grows_with_each_revision(self):
         self.run_member("m1")
         client = self.client("m1")
@@ -22,14 +23,14 @@ class Revisions(RunbookCase):
         self.assertGreater(min(int(status["raftIndex"]), int(status["raftAppliedIndex"])), 600)
 
     def test_a_forced_bump_survives_a_backup(self):
-        self.save_and_go_on()
+        save_and_go_on(self)
         self.run_member("m1", "--force-new-cluster", "--force-new-cluster-bump-amount=1000")
         self.assertIn("compacted", self.client("m1").attempt("Range", key=b"saved", revision=3))
         self.ctl("m1", "snapshot save bumped.db")
         self.stop("m1")
-        self.assertEqual([self.revision_in(file) for file in ("bumped.db", "m1.etcd/member/snap/db")], [1003] * 2)
-        for name, run in (("m2", self.run_member), ("m3", self.run_etcd)):
-            self.restore(name, [name], file="bumped.db")
+        self.assertEqual([revision_in(self, file) for file in ("bumped.db", "m1.etcd/member/snap/db")], [1003] * 2)
+        for name, run in (("m2", self.run_member), ("m3", partial(run_etcd, self))):
+            restore(self, name, [name], file="bumped.db")
             run(name)
             self.assertEqual((self.keys(name), self.put("next", "", node=name)), (["later", "saved"], 1004))
         self.run_member("m1", "--force-new-cluster-bump-amount=1000")
@@ -63,7 +64,7 @@ class Revisions(RunbookCase):
             self.assertIn("future revision", client.attempt("HashKV", revision=1000))
 
 
-class LongTransactions(RunbookCase):
+class LongTransactions(MemberCase):
     FLAGS = ("--max-txn-ops=100000", "--max-request-bytes=104857600")
 
     @staticmethod
@@ -88,7 +89,7 @@ class LongTransactions(RunbookCase):
         self.run_member("m1", *self.FLAGS, "--hold-level=17")
         client = self.client("m1")
         self.assertIn("held at 17", client.attempt("Txn", **self.transaction(10_000)))
-        self.assertIn("held at level 17", self.findings("m1")["held-level"])
+        self.assertIn("held at level 17", findings(self, "m1")["held-level"])
         self.assertEqual(client.Downgrade(action="ENABLE", version="0.26.0")["version"], "3.6")
         for fields, text in ((dict(version="0.24"), "is at level 17"), (dict(action="CANCEL"), "remove the setting"),
                              *((dict(version=other), "restore a snapshot") for other in ("3.5", "0.9999", "0.26x"))):
@@ -96,7 +97,7 @@ class LongTransactions(RunbookCase):
         self.stop("m1")
         self.run_member("m1", *self.FLAGS)
         wait_for(lambda: isinstance(self.client("m1").attempt("Txn", **self.transaction(10_000)), dict), self.logs)
-        self.assertNotIn("held-level", self.findings("m1"))
+        self.assertNotIn("held-level", findings(self, "m1"))
         self.stop("m1")
         self.run_member("m1", *self.FLAGS, "--hold-level=17")
-        self.assertIn("cannot go back below that", self.findings("m1")["held-level"])
+        self.assertIn("cannot go back below that", findings(self, "m1")["held-level"])

@@ -1,29 +1,30 @@
 """No start destroys a copy that may be the only one, and an error about damaged data names the copies."""
 import os
 
-from backups.restore_test import RestoreCase
+from backups.fixture import refuses, restore, save_and_go_on
+from etcd_member.fixture import MemberCase
 from harness.cluster import PATIENCE
 
 MEMBER = "m1.etcd/member"
 
 
-class Copies(RestoreCase):
+class Copies(MemberCase):
     def test_an_emptied_log_does_not_cost_the_export(self):
-        self.save_and_go_on()
+        save_and_go_on(self)
         self.sh(f"cp {MEMBER}/snap/db before.db; echo damaged > {MEMBER}/kvbus/CURRENT")
         self.assertEqual(self.run_member("m1", wait=False).wait(PATIENCE), 4)
         self.assertIn("member/snap/db, at revision 3", self.log("m1"))
         for mistake in (f"rm -r {MEMBER}/kvbus/*", f"rm {MEMBER}/wal/*", f"rmdir {MEMBER}/kvbus"):
             self.sh(mistake)
             for flags in ((), ("--force-new-cluster",), ("--initial-cluster-state=existing",)):
-                self.refuses("m1", "member/snap/db, at revision 3", *flags)
+                refuses(self, "m1", "member/snap/db, at revision 3", *flags)
         self.sh(f"cmp {MEMBER}/snap/db before.db; mv m1.etcd aside")
-        self.restore("m1", ["m1"], "--skip-hash-check", "before.db")
+        restore(self, "m1", ["m1"], "--skip-hash-check", "before.db")
         self.run_member("m1")
         self.assertEqual(self.keys("m1"), ["later", "saved"])
 
     def test_an_older_log_does_not_cost_the_export(self):
-        self.save_and_go_on()
+        save_and_go_on(self)
         self.sh(f"cp -a {MEMBER}/kvbus older")
         self.run_member("m1")
         self.put("newest", "", node="m1")
@@ -31,12 +32,12 @@ class Copies(RestoreCase):
         self.assertEqual(sorted(os.listdir(self.dir / MEMBER)), ["kvbus", "kvbus.member", "snap", "wal"])
         self.sh(f"rm -r {MEMBER}/kvbus; mv older {MEMBER}/kvbus")
         self.run_member("m1")
-        self.restore("m2", ["m2"], "--skip-hash-check", f"{MEMBER}/kvbus.former-db")
+        restore(self, "m2", ["m2"], "--skip-hash-check", f"{MEMBER}/kvbus.former-db")
         self.run_member("m2")
         self.assertEqual(self.keys("m2"), ["later", "newest", "saved"])
 
     def test_a_longer_log_of_another_founding_does_not_cost_the_export(self):
-        self.save_and_go_on()
+        save_and_go_on(self)
         self.run_member("m1")
         self.stop("m1")
         self.sh("mv m1.etcd other")
@@ -51,7 +52,7 @@ class Copies(RestoreCase):
             self.assertIn(b"precious", (self.dir / MEMBER / "kvbus.former-db").read_bytes())
 
     def test_a_forced_start_from_an_older_copy_keeps_the_former_data(self):
-        self.save_and_go_on("--export-db-timeout=0")
+        save_and_go_on(self, "--export-db-timeout=0")
         self.sh(f"cp -a {MEMBER}/kvbus older")
         self.run_member("m1")
         self.put("precious", "", node="m1")
@@ -66,7 +67,7 @@ class Copies(RestoreCase):
         self.assertIn("kvbus.former.1, at revision 4", self.log("m1"))
 
     def test_a_second_restore_keeps_what_the_first_has_set_aside(self):
-        self.save_and_go_on("--export-db-timeout=0")
+        save_and_go_on(self, "--export-db-timeout=0")
         for _ in range(2):
             self.sh("kvctl snapshot restore s.db --data-dir m1.etcd/kvbus")
             self.run_member("m1", "--export-db-timeout=0")
@@ -79,7 +80,7 @@ class Copies(RestoreCase):
         self.assertEqual(self.keys("m1"), ["later", "saved"])
 
     def test_a_flag_that_is_left_set_does_not_pile_up_copies(self):
-        self.save_and_go_on()
+        save_and_go_on(self)
         for _ in range(3):
             self.run_member("m1", "--force-new-cluster")
             self.stop("m1")

@@ -6,8 +6,8 @@ import subprocess
 from contextlib import suppress
 from http.client import HTTPException
 
-from backups.restore_test import RestoreCase
-from etcd_member.fixture import READY
+from backups.fixture import restore, save_and_go_on
+from etcd_member.fixture import READY, MemberCase
 from harness.cluster import BUILD, PATIENCE, read_line, wait_for
 
 CUTS = int(os.environ.get("KVBUS_TEST_CUTS", 8))
@@ -16,7 +16,7 @@ DATA = "disk/data"
 DATABASE = f"{DATA}/member/snap/db"
 
 
-class PowerCuts(RestoreCase):
+class PowerCuts(MemberCase):
     def flags_of(self, name):
         return [*super().flags_of(name), *self.first_start(name, [name])]
 
@@ -82,25 +82,25 @@ class PowerCuts(RestoreCase):
         self.cut_power([])
 
     def test_a_restore_by_etcdutl(self):
-        self.save_and_go_on()
+        save_and_go_on(self)
         self.sh("mv m1.etcd aside")
-        self.restore("m1", ["m1"])
+        restore(self, "m1", ["m1"])
         self.cut_power(["saved"])
 
     def test_a_restore_by_kvctl_over_a_member(self):
-        self.save_and_go_on()
+        save_and_go_on(self)
         self.sh("kvctl snapshot restore s.db --data-dir m1.etcd/kvbus")
         self.cut_power(["saved"])
 
     def test_a_forced_new_cluster(self):
-        self.save_and_go_on()
+        save_and_go_on(self)
         self.cut_power(["later", "saved"], "--force-new-cluster")
 
     def test_the_move_of_the_old_layout(self):
-        self.save_and_go_on()
+        save_and_go_on(self)
         self.sh("cd m1.etcd; mv member/kvbus* .; rm -r member")
         self.cut_power(["later", "saved"])
 
     def test_an_export(self):
-        self.save_and_go_on()
+        save_and_go_on(self)
         self.cut_power(["later", "saved"], stops=True)

@@ -2,14 +2,14 @@
 import json
 import socket
 
-from backups.fixture import RunbookCase
-from etcd_member.fixture import KVBUS_ETCD, READY
+from backups.fixture import refuses, restore, run_etcd, save_and_go_on
+from etcd_member.fixture import KVBUS_ETCD, READY, MemberCase
 from harness.conditions import HOST
 
 CHECKSUMS = "find snap wal -type f | sort | xargs sha256sum"
 
 
-class Takeover(RunbookCase):
+class Takeover(MemberCase):
     def setUp(self):
         super().setUp()
         self.flags = self.first_start("m1", ["m1"])
@@ -27,7 +27,7 @@ class Takeover(RunbookCase):
 
     def test_keys_leases_and_users_stay_and_the_manual_leads_back(self):
         root = "--user root:pw"
-        self.run_etcd("m1", *self.flags)
+        run_etcd(self, "m1", *self.flags)
         lease = self.ctl("m1", "lease grant 600").split()[1]
         for command in ("user add root:pw", "role add root", "user grant-role root root", "auth enable", f"{root} put a old", f"{root} put a new --lease {lease}"):
             self.ctl("m1", command)
@@ -49,18 +49,18 @@ class Takeover(RunbookCase):
         self.assertEqual(self.sh(f"cd m1.etcd/member/etcd; {CHECKSUMS}"), checksums)
 
         self.sh("cd m1.etcd; mv member kvbus-member; mv kvbus-member/etcd member")
-        self.run_etcd("m1", *self.flags)
+        run_etcd(self, "m1", *self.flags)
         self.assertEqual(self.contents(root), before)
 
     def test_a_restore_that_a_temporary_etcd_has_continued(self):
-        self.save_and_go_on()
+        save_and_go_on(self)
         self.sh("rm -r m1.etcd")
-        self.restore("m1", ["m1"], "--wal-dir m1.wal")
+        restore(self, "m1", ["m1"], "--wal-dir m1.wal")
         for _ in range(2):
-            self.run_etcd("m1", "--wal-dir=m1.wal")
+            run_etcd(self, "m1", "--wal-dir=m1.wal")
             self.put("delta", "", node="m1")
             self.stop("etcd")
-        self.run_etcd("m1", "--wal-dir=m1.wal")
+        run_etcd(self, "m1", "--wal-dir=m1.wal")
         before = self.contents()
         self.stop("etcd")
         self.refuses_untouched("is --wal-dir set as it was?")
@@ -68,7 +68,7 @@ class Takeover(RunbookCase):
         self.assertEqual(self.contents(), before)
 
     def test_etcd_does_not_apply_a_separate_log_to_the_export(self):
-        self.run_etcd("m1", *self.flags, "--wal-dir=m1.wal")
+        run_etcd(self, "m1", *self.flags, "--wal-dir=m1.wal")
         self.put("key", "old", node="m1")
         before = self.contents()
         self.stop("etcd")
@@ -81,45 +81,45 @@ class Takeover(RunbookCase):
         self.assertEqual(self.ctl("m1", "get key --print-value-only"), "new")
         self.stop("m1")
         self.sh("cd m1.etcd; mv member kvbus-member; mv kvbus-member/etcd member; rm ../m1.wal/*; mv member/wal/* ../m1.wal")
-        self.run_etcd("m1", "--wal-dir=m1.wal")
+        run_etcd(self, "m1", "--wal-dir=m1.wal")
         self.assertEqual(self.contents(), before)
 
     def test_a_port_in_use_leaves_the_directory_to_etcd(self):
-        self.run_etcd("m1", *self.flags)
+        run_etcd(self, "m1", *self.flags)
         self.put("key", "", node="m1")
         self.stop("etcd")
         with socket.create_server((HOST, self.ports["m1"])):
-            self.refuses("m1", "listen-client-urls")
-        self.run_etcd("m1")
+            refuses(self, "m1", "listen-client-urls")
+        run_etcd(self, "m1")
 
     def test_an_alarm_and_keys_of_api_v2_are_not_dropped(self):
-        self.run_etcd("m1", *self.flags)
+        run_etcd(self, "m1", *self.flags)
         alarm = {"memberID": str(self.members("m1")["m1"]["ID"]), "alarm": "CORRUPT"}
         self.call("maintenance/alarm", {"action": "ACTIVATE", **alarm}, node="m1")
         self.stop("etcd")
         self.refuses_untouched("it has the alarm CORRUPT", advises_conversion=False)
-        self.run_etcd("m1", "--enable-v2")
+        run_etcd(self, "m1", "--enable-v2")
         self.ctl("m1", "alarm disarm")
         self.sh(f"curl -fs -XPUT http://{HOST}:{self.ports['m1']}/v2/keys/network -d value=1")
         self.stop("etcd")
         self.refuses_untouched("it has keys of API v2")
 
         # The keys are in a Raft snapshot by now.
-        self.run_etcd("m1", "--snapshot-count=2")
+        run_etcd(self, "m1", "--snapshot-count=2")
         for number in range(10):
             self.put("key", str(number), node="m1")
         self.stop("etcd")
         self.refuses_untouched("it has keys of API v2")
 
     def test_anything_else_is_refused(self):
-        self.run_etcd("m1", *self.flags, "--backend-batch-interval=1h")
+        run_etcd(self, "m1", *self.flags, "--backend-batch-interval=1h")
         self.refuses_untouched("this etcd still runs", advises_conversion=False)
         self.stop("etcd")
-        self.run_etcd("m1", "--backend-batch-interval=1h")
+        run_etcd(self, "m1", "--backend-batch-interval=1h")
         self.put("only in the log", "", node="m1")
         self.kill("etcd")
         self.refuses_untouched("its log has writes that its database may lack", advises_conversion=False)
-        self.run_etcd("m1")
+        run_etcd(self, "m1")
         self.ctl("m1", f"member add m2 --learner --peer-urls http://{HOST}:1")
         self.stop("etcd")
         self.refuses_untouched("its cluster has 2 members")
