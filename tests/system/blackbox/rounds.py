@@ -13,7 +13,7 @@ from blackbox.coverage import shortfall
 from blackbox.faults import impose, schedule
 from blackbox.history import NO_LEASE, OK, UNKNOWN, Call, History
 from blackbox.recorder import Recorder
-from conditions.forms import KvbusEtcdForm
+from conditions.forms import KvbusEtcdForm, answer
 from etcd_api.fixture import revision_of
 from etcd_api.grpc_client import MESSAGES, PATHS
 from harness.cluster import PATIENCE
@@ -63,7 +63,7 @@ class Round:
     def __init__(self, cluster, seed, number):
         self.cluster, self.seed, self.faults, self.tasks = cluster, f"{seed}/{number}", [], []
         self.random = Random(f"{self.seed}/faults")
-        self.history = History(revision_of(cluster.answer(cluster.clients["n1"], "Range", **ALL_KEYS, count_only=True)))
+        self.history = History(revision_of(answer(cluster, cluster.clients["n1"], "Range", **ALL_KEYS, count_only=True)))
         self.api = Api({name: client.channel for name, client in cluster.clients.items()}, f"{number:09}/", self.history)
         self.recorder = Recorder(self.api)
 
@@ -73,7 +73,7 @@ class Round:
             cleanup.callback(self.recorder.stop)
             cleanup.callback(stopped.set)
             self.tasks += [pool.submit(self.recorder.record, name) for name in self.cluster.clients]
-            self.cluster.answer(self.cluster.clients["n1"], "DeleteRange", key=b"\0", range_end=self.api.prefix)  # the earlier rounds' keys
+            answer(self.cluster, self.cluster.clients["n1"], "DeleteRange", key=b"\0", range_end=self.api.prefix)  # the earlier rounds' keys
             self.synchronize()
             users = [User(self.recorder, Random(f"{self.seed}/{index}"), stopped) for index in range(len(ROLES))]
             load = [pool.submit(user.run, role) for user, role in zip(users, ROLES)]
@@ -90,7 +90,7 @@ class Round:
             self.end_leases()
             self.synchronize()
         self.check_alive()
-        alarms = self.cluster.answer(self.cluster.clients["n1"], "Alarm")
+        alarms = answer(self.cluster, self.cluster.clients["n1"], "Alarm")
         assert list(alarms) == ["header"], f"the cluster has an alarm: {alarms}"
 
     def check_alive(self):

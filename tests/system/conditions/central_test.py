@@ -7,7 +7,7 @@ import time
 from base64 import b64decode
 from concurrent.futures import ThreadPoolExecutor
 
-from conditions.forms import KvbusEtcdForm, KvdForm, is_retriable
+from conditions.forms import KvbusEtcdForm, KvdForm, answer, is_retriable, kvctl_at, readiness, wait_until_ready
 from etcd_api.fixture import events_of, revision_of
 from harness.cluster import wait_for
 from harness.conditions import CONDITION, HOSTS
@@ -51,11 +51,11 @@ class Central:
     def connect_all(self):
         self.clients = {name: self.client(name, host) for name, host in zip(self.ports, itertools.cycle(HOSTS))}
         for name in self.ports:
-            self.wait_until_ready(name)
+            wait_until_ready(self, name)
         self.term = self.current_term()
 
     def current_term(self):
-        return self.answer(self.clients["n1"], "Range", key=b"none")["header"]["raft_term"]
+        return answer(self, self.clients["n1"], "Range", key=b"none")["header"]["raft_term"]
 
     def run_checks(self, checks, names):
         """The checks run concurrently, since they mostly wait. Under `repeats` that would cut off a majority."""
@@ -68,7 +68,7 @@ class Central:
         """The first try must succeed, unless a fault or an election excuses it. Returns None for the error `tolerated`."""
         reply = self.clients[name].attempt(method, **fields)
         if is_retriable(reply) and (CONDITION.has_outages or CONDITION.repeats_calls or self.current_term() != self.term):
-            reply = self.answer(self.clients[name], method, **fields)
+            reply = answer(self, self.clients[name], method, **fields)
         if isinstance(reply, dict):
             return reply
         if not (tolerated and tolerated in str(reply)):
@@ -159,7 +159,7 @@ class Central:
         self.assertEqual([b64decode(waiter.result()["key"])], list(self.read(other, lock))[:1])
 
     def check_native_api(self, name):
-        kvctl = self.kvctl(name)
+        kvctl = kvctl_at(self, name)
         printed = self.sh(f"{kvctl} lock --ttl {LONG_TTL} native-lock/{name} -- {kvctl} put native/{name} v; {kvctl} get native/{name}")
         self.assertEqual(printed.split(), ["OK", f"native/{name}", "v"])
 
@@ -172,7 +172,7 @@ class Central:
             for method, fields in dict(Put=dict(key=b"k"), Range=dict(key=b"k"), Lock=dict(name=b"k", lease=lease)).items():
                 self.assertTrue(is_retriable(client.attempt(method, 0.3, **fields)), f"{name} answered {method} without a quorum")
             self.assertEqual(client.Range(key=b"data/n1/key", serializable=True)["count"], "1")
-            wait_for(lambda: self.readiness(name)[0] == 503, lambda: f"/readyz of {name} to fail")
+            wait_for(lambda: readiness(self, name)[0] == 503, lambda: f"/readyz of {name} to fail")
         self.links.heal(cuts)
         self.connect_all()
 

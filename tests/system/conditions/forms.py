@@ -3,7 +3,7 @@ import json
 import tomllib
 
 from etcd_api.fixture import EtcdCase, urls_at
-from etcd_member.fixture import READY, MemberCase
+from etcd_member.fixture import MemberCase
 from harness.certificates import issue_authority, issue_host
 from harness.cluster import wait_for
 from harness.conditions import HOST
@@ -18,38 +18,37 @@ def is_retriable(reply):
     return reply is None or isinstance(reply, str) and reply.startswith(RETRIABLE)
 
 
-class Form(EtcdCase):
-    def client(self, node="n1", host=HOST):
-        client = super().client(node, host)
-        client.wait_for_ready = True
-        return client
+def answer(case, client, method, **fields):
+    """Repeats the call until it has a definite outcome."""
+    reply = None
 
-    def answer(self, client, method, **fields):
-        """Repeats the call until it has a definite outcome."""
-        reply = None
-
-        def is_answered():
-            nonlocal reply
-            reply = client.attempt(method, **fields)
-            return not is_retriable(reply)
-        wait_for(is_answered, lambda: f"{method} at port {client.port}: {reply}{self.logs()}")
-        return reply
-
-    def readiness(self, name):
-        return fetch(f"http://{HOST}:{self.ports[name]}/readyz")
-
-    def wait_until_ready(self, name):
-        wait_for(lambda: self.readiness(name)[0] == 200, lambda: f"/readyz of {name}: {self.readiness(name)}{self.logs()}")
-
-    def kvctl(self, name):
-        return f"kvctl --command-timeout {KVCTL_TIMEOUT} --dial-timeout {KVCTL_TIMEOUT} --endpoints '{self.native_endpoint(name)}'"
-
-    def status(self, name):
-        return json.loads(self.sh(f"{self.kvctl(name)} endpoint status -w json"))[0]["Status"]
+    def is_answered():
+        nonlocal reply
+        reply = client.attempt(method, **fields)
+        return not is_retriable(reply)
+    wait_for(is_answered, lambda: f"{method} at port {client.port}: {reply}{case.logs()}")
+    return reply
 
 
-class KvdForm(Form):
+def readiness(case, name):
+    return fetch(f"http://{HOST}:{case.ports[name]}/readyz")
+
+
+def wait_until_ready(case, name):
+    wait_for(lambda: readiness(case, name)[0] == 200, lambda: f"/readyz of {name}: {readiness(case, name)}{case.logs()}")
+
+
+def kvctl_at(case, name):
+    return f"kvctl --command-timeout {KVCTL_TIMEOUT} --dial-timeout {KVCTL_TIMEOUT} --endpoints '{case.native_endpoint(name)}'"
+
+
+def status_of(case, name):
+    return json.loads(case.sh(f"{kvctl_at(case, name)} endpoint status -w json"))[0]["Status"]
+
+
+class KvdForm(EtcdCase):
     """A member is a kvd with a key file, and so with encrypted peer traffic. With `has_kvetcd`, it has a separate kvetcd."""
+    clients_wait_for_ready = True
 
     def found_cluster(self, count):
         self.env["KVCTL_COMMAND_TIMEOUT"] = self.env["KVCTL_DIAL_TIMEOUT"] = KVCTL_TIMEOUT
@@ -76,15 +75,17 @@ class KvdForm(Form):
         return tomllib.loads((self.dir / name / "kvd.toml").read_text())["listen-client"]
 
 
-class KvbusEtcdForm(Form, MemberCase):
-    """A member is a kvbus-etcd with peer TLS."""
+class KvbusEtcdForm(MemberCase):
+    """A member is a kvbus-etcd with peer TLS. It is a witness if its name starts with w."""
+    clients_wait_for_ready = True
     peer_scheme = "https"
 
     def needs_etcd(self):
         """These tests use gRPC instead of etcdctl."""
 
     def flags_of(self, name):
-        return [*super().flags_of(name), "--peer-cert-file=peer.crt", "--peer-key-file=peer.key", "--peer-trusted-ca-file=ca.crt", "--peer-client-cert-auth"]
+        return [*super().flags_of(name), "--peer-cert-file=peer.crt", "--peer-key-file=peer.key", "--peer-trusted-ca-file=ca.crt", "--peer-client-cert-auth",
+                *["--witness"] * name.startswith("w")]
 
     def found_cluster(self, count):
         issue_authority(self, "ca")
@@ -92,16 +93,15 @@ class KvbusEtcdForm(Form, MemberCase):
         self.bootstrap([f"n{number}" for number in range(1, count + 1)])
 
     def join_cluster(self, name):
-        added = self.answer(self.client("n1"), "MemberAdd", peerURLs=[self.peer_url(name)])
+        added = answer(self, self.client("n1"), "MemberAdd", peerURLs=[self.peer_url(name)])
         self.assertTrue(isinstance(added, dict) or "already exists" in added, added)
         self.run_member(name, *self.first_start(name, self.ports), "--initial-cluster-state=existing")
 
     def start_members(self, *names):
-        logged = {name: len(self.log(name)) for name in names}
         for name in names:
             self.run_member(name, wait=False)
         for name in names:
-            self.wait_for_log(name, READY, logged[name])
+            self.await_ready(name)
 
     def stop_member(self, name):
         self.stop(name)

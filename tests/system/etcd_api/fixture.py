@@ -65,6 +65,7 @@ def with_kvetcd(test):
 class EtcdCase(Cluster, unittest.TestCase):
     """Node NAME serves etcd's API at the port ports[NAME]. With `has_kvetcd`, the separate process NAME.etcd does."""
     has_kvetcd = False
+    clients_wait_for_ready = False  # whether a gRPC call waits for a connection
 
     def setUp(self):
         self.enterContext(self)
@@ -153,6 +154,7 @@ class EtcdCase(Cluster, unittest.TestCase):
                 impatient.attempt(method, GIVE_UP_SECONDS, **fields)
 
         client = Client(self.ports[node], host=host, before_call=lambda *call: self.give_up_elsewhere(node, lambda other: first_attempt(other, *call)))
+        client.wait_for_ready = self.clients_wait_for_ready
         self.addCleanup(client.channel.close)
         return client
 

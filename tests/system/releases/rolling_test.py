@@ -3,7 +3,7 @@ import threading
 from base64 import b64decode
 from concurrent.futures import ThreadPoolExecutor
 
-from conditions.forms import KvbusEtcdForm, KvdForm, is_retriable
+from conditions.forms import KvbusEtcdForm, KvdForm, answer, is_retriable, kvctl_at, status_of
 from etcd_api.fixture import revision_of
 from harness.cluster import BUILD, KVD, PATIENCE, wait_for
 
@@ -28,7 +28,7 @@ class Rolling:
         self.addCleanup(self.stop_watching.set)
 
     def ask(self, member, method, **fields):
-        reply = self.answer(self.clients[member], method, **fields)
+        reply = answer(self, self.clients[member], method, **fields)
         self.assertIsInstance(reply, dict, f"{method} at {member}{self.logs()}")
         return reply
 
@@ -73,10 +73,10 @@ class Rolling:
             self.assertEqual(self.first_in_queue(name), self.held)
 
     def levels(self):
-        return {self.status(name)["level"] for name in self.ports}
+        return {status_of(self, name)["level"] for name in self.ports}
 
     def wait_for_level(self):
-        level = self.status("n1")["readsLevel"]
+        level = status_of(self, "n1")["readsLevel"]
         wait_for(lambda: self.levels() == {level}, lambda: f"level {level}, now {self.levels()}{self.logs()}")
         return level
 
@@ -87,7 +87,7 @@ class Rolling:
         self.check_clients()
 
     def lead(self, name):
-        self.eventually(f"{self.kvctl(name)} move-leader {name}")
+        self.eventually(f"{kvctl_at(self, name)} move-leader {name}")
         self.check_clients()
 
     def test_writes_watches_a_lease_and_a_lock_survive(self):
@@ -145,4 +145,4 @@ class SocketDirectory(KvbusEtcdForm):
         self.found_cluster(2)
         self.join_cluster("n3")
         self.assertEqual(self.put("key", "value", node="n3"), 2)
-        self.assertIn(self.status("n3")["version"], self.sh("kvd --version"))
+        self.assertIn(status_of(self, "n3")["version"], self.sh("kvd --version"))

@@ -1,7 +1,7 @@
 """An upgrade from release 0.23.1 with the level held, and the way back for all members."""
 import json
 
-from conditions.forms import KvbusEtcdForm, KvdForm
+from conditions.forms import KvbusEtcdForm, KvdForm, answer, status_of
 from etcd_api.fixture import EtcdCase, with_kvetcd
 from harness.cluster import BUILD, KVD, wait_for
 
@@ -19,7 +19,7 @@ class OldRelease:
 
 class Soak(OldRelease):
     def figures(self, figure):
-        return {self.status(name)[figure] for name in self.ports}
+        return {status_of(self, name)[figure] for name in self.ports}
 
     def switch_all(self, kvd):
         """After each restart, all members take writes, and a change of members."""
@@ -30,9 +30,9 @@ class Soak(OldRelease):
             for client in map(self.client, self.ports):
                 for _ in range(15):
                     key = b"k%05d" % len(self.written)
-                    self.assertIsInstance(self.answer(client, "Put", key=key, value=bytes(20_000), lease=7), dict)
+                    self.assertIsInstance(answer(self, client, "Put", key=key, value=bytes(20_000), lease=7), dict)
                     self.written.append(key)
-                self.assertIn("member not found", self.answer(client, "MemberPromote", ID=12345))
+                self.assertIn("member not found", answer(self, client, "MemberPromote", ID=12345))
 
     def test_all_members_go_back_and_later_forward(self):
         self.env["KVD_SNAPSHOT_LOG_BYTES"] = "1MiB"
@@ -50,7 +50,7 @@ class Soak(OldRelease):
         self.switch_all(OLD_KVD)
         self.assertEqual(self.figures("version"), {"0.23.1"})
         for name in self.ports:
-            self.assertEqual(self.answer(self.client(name), "Range", key=b"k", range_end=b"l", count_only=True)["count"], str(len(self.written)))
+            self.assertEqual(answer(self, self.client(name), "Range", key=b"k", range_end=b"l", count_only=True)["count"], str(len(self.written)))
 
         del self.env["KVD_HOLD_LEVEL"]
         self.switch_all(KVD)

@@ -7,27 +7,23 @@ import statistics
 import time
 from contextlib import closing, contextmanager
 
+from conditions.forms import KvbusEtcdForm
 from etcd_member.kubernetes import kubernetes_program
 from harness.certificates import issue_host
 from harness.cluster import BOUNDS_SPEED, SLOW_DISK, wait_for
 from harness.conditions import HOST
 from harness.ports import reserve_ports
 from harness.writer import Writer
-from witness.fixture import WitnessCase
+from witness.fixture import assert_waits_for, await_release, count_keys, found_with_witness, leader_first, put
 
 ROUND_TRIP_MS = 300
 STEADY_SECONDS = 21  # After a stall, members wait for the whole election timeout for this long (raft/silence.h).
 MAPS = "/api/v1/namespaces/default/configmaps"
 
 
-class DistantCase(WitnessCase):
+class Latency(KvbusEtcdForm):
     partitions = True
 
-    def set_distant(self, is_distant):
-        self.links.set_distant(["w"] * is_distant, ROUND_TRIP_MS)
-
-
-class Latency(DistantCase):
     def run_member(self, name, *flags, **options):
         prefix = ["env", f"LD_PRELOAD={SLOW_DISK}", f"KVBUS_TEST_SYNC_DELAY={self.dir}/{name}.delay"]
         return super().run_member(name, *flags, prefix=prefix, **options)
@@ -41,13 +37,13 @@ class Latency(DistantCase):
         return statistics.median(times)
 
     def test_no_call_waits_for_the_witness(self):
-        self.found_with_witness()
-        self.await_release()
-        client = self.client(self.leader_first()[0])
+        found_with_witness(self)
+        await_release(self)
+        client = self.client(leader_first(self)[0])
         writes, reads = {}, {}
         for _ in range(9 if BOUNDS_SPEED else 1):
             for witness in ("near", "distant", "stalled"):
-                self.set_distant(witness == "distant")
+                self.links.set_distant(["w"] if witness == "distant" else [], ROUND_TRIP_MS)
                 (self.dir / "w.delay").write_text("60000" if witness == "stalled" else "0")
                 writes.setdefault(witness, []).append(self.median_ms(lambda: client.Put(key=b"a", value=bytes(256))))
                 reads.setdefault(witness, []).append(self.median_ms(lambda: client.Range(key=b"a")))
@@ -57,30 +53,31 @@ class Latency(DistantCase):
             self.assertLess(max(medians.values()), 1.1 * medians["near"] if BOUNDS_SPEED else ROUND_TRIP_MS / 2)
 
     def test_distance_between_the_members_is_no_failure(self):
-        self.found_with_witness()
+        found_with_witness(self)
         self.links.set_distant(["n1"], ROUND_TRIP_MS)
         time.sleep(4)  # The members measure the round trip.
-        self.await_release()
-        leader = self.leader_first()[0]
+        await_release(self)
+        leader = leader_first(self)[0]
         log = self.dir / f"{leader}.log"
         alarms = log.read_text().count("alarm WITNESS:")
         for number in range(8):
-            self.put(leader, b"k%d" % number)
+            put(self, leader, b"k%d" % number)
         self.assertLess(log.read_text().count("alarm WITNESS:") - alarms, 4)  # A busy machine may cause some.
 
     def test_the_witness_stands_in_for_either_stalled_disk(self):
-        self.found_with_witness()
+        found_with_witness(self)
         for position in (1, 0):
-            self.await_release()
-            order = self.leader_first()
+            await_release(self)
+            order = leader_first(self)
             (self.dir / f"{order[position]}.delay").write_text("600000")
-            self.put(order[1 - position], b"k%d" % position)
+            put(self, order[1 - position], b"k%d" % position)
             (self.dir / f"{order[position]}.delay").write_text("0")
-        self.assertEqual(self.count("n1"), 2)
+        self.assertEqual(count_keys(self, "n1"), 2)
 
 
-class Kubernetes(DistantCase):
+class Kubernetes(KvbusEtcdForm):
     """Each member has its own API server, as under kubeadm."""
+    partitions = True
 
     def start_apiservers(self):
         issue_host(self, "api")
@@ -123,10 +120,10 @@ class Kubernetes(DistantCase):
             self.links.heal()
 
     def longest_pause(self, role, kind, label):
-        self.await_release()
+        await_release(self)
         if role == "leader" and kind != "killed":
             time.sleep(STEADY_SECONDS)  # Only time makes a leader steady.
-        leader, follower = self.leader_first()
+        leader, follower = leader_first(self)
         victim, survivor = {"leader": (leader, follower), "follower": (follower, leader), "witness": ("w", leader)}[role]
         wait_for(lambda: self.create(survivor, f"{label}-{time.monotonic_ns()}", 1), self.logs)
         writer = Writer(self, lambda number: self.create(survivor, f"{label}-{number}"), pause=0.02)
@@ -137,24 +134,24 @@ class Kubernetes(DistantCase):
         return max(later - earlier for earlier, later in zip(times, times[1:]))
 
     def test_each_of_the_three_is_killed_frozen_and_cut_off(self):
-        self.found_with_witness()
+        found_with_witness(self)
         self.start_apiservers()
         self.acknowledged, too_long = set(), []
         for round_trip_ms in (0, ROUND_TRIP_MS):
-            self.set_distant(round_trip_ms > 0)
+            self.links.set_distant(["w"] if round_trip_ms > 0 else [], ROUND_TRIP_MS)
             for role in ("leader", "follower", "witness"):
                 for number, kind in enumerate(("killed", "frozen", "cut off")):
                     pause = self.longest_pause(role, kind, f"{role}-{number}-{round_trip_ms}")
                     print(line := f"witness at {round_trip_ms} ms, {role} {kind}: writes paused for {pause:.2f} s", flush=True)
                     too_long += [line] * (BOUNDS_SPEED and pause > 1 + 3 * round_trip_ms / 1000)
 
-        self.await_release()
-        first, second = self.leader_first()
+        await_release(self)
+        first, second = leader_first(self)
         self.kill(second)
         self.acknowledged.add(self.create(first, "on-one-disk")[0])
         self.kill(first)
         self.run_member(second, wait=False)
-        self.assert_waits_for(first, second)
+        assert_waits_for(self, first, second)
         self.assertIsNone(self.create(second, "refused", 3))
         self.start_members(first)
         for name in self.names:

@@ -3,33 +3,34 @@ import shutil
 
 import grpc
 
+from conditions.forms import KvbusEtcdForm, kvctl_at
 from etcd_api.grpc_client import PATHS
 from harness.cluster import wait_for
 from harness.conditions import HOST
-from witness.fixture import WitnessCase
+from witness.fixture import assert_waits_for, await_finding, await_release, count_keys, found_with_witness, leader_first, put
 
 
-class TwoMembers(WitnessCase):
+class TwoMembers(KvbusEtcdForm):
     def setUp(self):
         super().setUp()
-        self.found_with_witness()
+        found_with_witness(self)
 
     def test_each_of_the_three_may_fail(self):
         for position in range(3):
-            order = [*self.leader_first(), "w"]
+            order = [*leader_first(self), "w"]
             victim = order[position]
             survivor = next(name for name in order if name != victim)
             self.kill(victim)
-            self.put(survivor, b"k%d" % position)
+            put(self, survivor, b"k%d" % position)
             self.start_members(victim)
-            self.await_release()
-        self.assertEqual([self.count(name) for name in self.names], [3, 3])
+            await_release(self)
+        self.assertEqual([count_keys(self, name) for name in self.names], [3, 3])
 
     def test_the_price_is_stated_but_etcds_health_checks_pass(self):
-        leader, follower = self.leader_first()
+        leader, follower = leader_first(self)
         members = self.client(leader).MemberList()["members"]
         self.assertEqual({member["name"]: len(member.get("clientURLs", ())) for member in members}, {"n1": 1, "n2": 1, "w": 0})
-        self.assertRegex(self.sh(f"{self.kvctl(leader)} member list"), r"(?m)^\w+, witness, w, .*, , false$")
+        self.assertRegex(self.sh(f"{kvctl_at(self, leader)} member list"), r"(?m)^\w+, witness, w, .*, , false$")
         self.assertEqual(self.sh(f"kvctl --endpoints http://{HOST}:{self.ports[leader]} endpoint health --cluster").count("is healthy"), 2)
         self.eventually(f"kvctl --endpoints http://{HOST}:{self.ports[leader]} doctor | grep '2 members and the witness answer'")
         self.assertIn("not supported for learner", self.client("w").attempt("Range", key=b"a", serializable=True))
@@ -40,25 +41,25 @@ class TwoMembers(WitnessCase):
         self.assertIn("bad leader transferee", self.client(leader).attempt("MoveLeader", targetID=int(members[-1]["ID"])))
 
         self.kill(follower)
-        self.put(leader, b"a")
-        self.await_finding(leader, f"may be only on the disk of {leader}")
+        put(self, leader, b"a")
+        await_finding(self, leader, f"may be only on the disk of {leader}")
         for name in (leader, "w"):
             self.await_metric(name, 'kvbus_alarm{type="WITNESS"}', lambda value: value == 1)
             self.assertEqual([self.page(name, path)[0] for path in ("/health", "/readyz", "/livez")], [200] * 3)
             self.assertNotIn("alarms", self.client(name).Alarm())
-        self.sh(f"{self.kvctl(leader)} endpoint health")
+        self.sh(f"{kvctl_at(self, leader)} endpoint health")
 
     def test_the_cluster_waits_for_the_member_with_the_newest_writes(self):
-        first, second = self.leader_first()
+        first, second = leader_first(self)
         self.kill(second)
-        self.put(first, b"a")
+        put(self, first, b"a")
         self.kill(first)
         self.kill("w")
         for name in ("w", second):
             self.run_member(name, wait=False)
-        self.assert_waits_for(first, second)
+        assert_waits_for(self, first, second)
         self.start_members(first)
-        self.assertEqual(self.count(second), 1)
+        self.assertEqual(count_keys(self, second), 1)
 
     def restart_witness_without_disk(self):
         self.kill("w")
@@ -66,9 +67,9 @@ class TwoMembers(WitnessCase):
         self.run_member("w", *self.first_start("w", self.ports), "--initial-witness=w", wait=False)
 
     def test_a_witness_without_its_disk_votes_only_after_all_have_confirmed_the_leader(self):
-        first, second = self.leader_first()
+        first, second = leader_first(self)
         self.kill(second)
-        self.put(first, b"a")
+        put(self, first, b"a")
         self.restart_witness_without_disk()
         wait_for(lambda: "cannot vote yet" in self.page("w", "/readyz")[1], self.logs)
         self.kill(first)
@@ -76,45 +77,45 @@ class TwoMembers(WitnessCase):
         self.wait_for_log(second, "has no leader for", self.log_starts[second])
         self.start_members(first)
         self.await_ready("w")
-        self.await_release()
+        await_release(self)
         self.kill(first)
-        self.assertEqual(self.count(second), 1)
+        self.assertEqual(count_keys(self, second), 1)
 
     def test_a_dead_member_can_be_removed_beside_a_witness_without_its_disk(self):
-        first, second = self.leader_first()
+        first, second = leader_first(self)
         self.kill(second)
-        self.put(first, b"a")
+        put(self, first, b"a")
         self.restart_witness_without_disk()
-        self.await_finding(first, "the witness w has an empty data directory")
-        self.sh(f"{self.kvctl(first)} member remove {second}")
+        await_finding(self, first, "the witness w has an empty data directory")
+        self.sh(f"{kvctl_at(self, first)} member remove {second}")
         self.await_ready("w")
-        self.put(first, b"b")
+        put(self, first, b"b")
 
     def test_an_old_copy_of_the_witness_leads_to_histories_that_refuse_each_other(self):
-        first, second = self.leader_first()
-        self.await_release()
+        first, second = leader_first(self)
+        await_release(self)
         self.kill("w")
         self.sh("cp -a w.etcd old.etcd")
         self.start_members("w")
         self.kill(second)
         for key in (b"a", b"b"):  # A member stores that an entry is committed with the next one.
-            self.put(first, key)
+            put(self, first, key)
         self.stop_all()
         self.sh("rm -r w.etcd; mv old.etcd w.etcd")
         self.start_members("w", second)
-        self.put(second, b"b")
+        put(self, second, b"b")
         self.run_member(first, wait=False)
         for name in self.names:
             self.wait_for_log(name, "alarm SPLIT", self.log_starts[name])
 
 
-class TwoSites(WitnessCase):
+class TwoSites(KvbusEtcdForm):
     def test_either_site_may_fail(self):
-        self.found_with_witness(4)
+        found_with_witness(self, 4)
         for site, survivor in ((["n1", "n2"], "n3"), (["n3", "n4"], "n1")):
             for name in site:
                 self.kill(name)
-            self.put(survivor, survivor.encode())
+            put(self, survivor, survivor.encode())
             self.start_members(*site)
-            self.await_release()
-        self.assertEqual([self.count(name) for name in self.names], [2] * 4)
+            await_release(self)
+        self.assertEqual([count_keys(self, name) for name in self.names], [2] * 4)

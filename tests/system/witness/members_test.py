@@ -2,23 +2,23 @@
 import re
 import shutil
 
-from conditions.forms import KvdForm
+from conditions.forms import KvbusEtcdForm, KvdForm, answer, kvctl_at
 from harness.certificates import issue_authority, issue_host
 from harness.cluster import KVD, wait_for
 from harness.conditions import HOST
 from harness.writer import Writer
 from releases.soak_test import OldRelease
-from witness.fixture import WitnessCase
+from witness.fixture import count_keys, found_with_witness, put
 
 
 class Changes:
     def role_of(self, name):
         """Returns the columns STATUS and IS LEARNER, or None."""
-        rows = [line.split(", ") for line in self.sh(f"{self.kvctl('n1')} member list").splitlines()]
+        rows = [line.split(", ") for line in self.sh(f"{kvctl_at(self, 'n1')} member list").splitlines()]
         return next(((row[1], row[-1]) for row in rows if row[2] == name), None)
 
     def replace(self, old, new):
-        self.sh(f"{self.kvctl('n1')} member replace {old} {new}")
+        self.sh(f"{kvctl_at(self, 'n1')} member replace {old} {new}")
         self.assertIsNone(self.role_of(old))
         self.nodes.pop(old).wait(60)
 
@@ -31,25 +31,25 @@ class Changes:
         self.assertEqual(self.role_of("w1"), ("witness", "false"))
         writer.await_progress()
         self.join_witness("w2")
-        self.eventually(f"({self.kvctl('n1')} member promote w2 2>&1 || true) | grep 'has a witness already'")
+        self.eventually(f"({kvctl_at(self, 'n1')} member promote w2 2>&1 || true) | grep 'has a witness already'")
         self.replace("w1", "w2")
         self.join_cluster("n4")
         self.replace("w2", "n4")
         written = len(writer.finish())
-        self.assertEqual(self.answer(self.client("n4"), "Range", key=b"k", range_end=b"l", count_only=True)["count"], str(written))
+        self.assertEqual(answer(self, self.client("n4"), "Range", key=b"k", range_end=b"l", count_only=True)["count"], str(written))
 
     def test_a_witness_takes_the_place_of_a_dead_member_and_returns_without_its_disk(self):
         self.found_cluster(3)
         self.kill("n3")
         self.join_witness("w")
-        self.sh(f"{self.kvctl('n1')} member replace n3 w")
+        self.sh(f"{kvctl_at(self, 'n1')} member replace n3 w")
         self.kill("w")
         self.restart_without_disk("w")
         self.kill("n2")
-        self.assertIsInstance(self.answer(self.client("n1"), "Put", key=b"a"), dict)
+        self.assertIsInstance(answer(self, self.client("n1"), "Put", key=b"a"), dict)
 
 
-class KvbusEtcd(Changes, WitnessCase):
+class KvbusEtcd(Changes, KvbusEtcdForm):
     def join_witness(self, name):
         self.sh(f"kvctl --endpoints http://{HOST}:{self.ports['n1']} member add {name} --force --peer-urls {self.peer_url(name)}")
         self.run_member(name, *self.first_start(name, self.ports), "--initial-cluster-state=existing")
@@ -80,7 +80,7 @@ class Kvd(Changes, KvdForm):
         self.kill("w")
         self.kill("n2")
         self.start("w", wait=False)
-        self.assertIsInstance(self.answer(self.client("n1"), "Put", key=b"a"), dict)
+        self.assertIsInstance(answer(self, self.client("n1"), "Put", key=b"a"), dict)
 
     def test_writes_go_on_while_the_clusters_key_is_rotated(self):
         self.sh(f"kvctl keys create --witness w {' '.join(map(self.place, ('n1', 'n2', 'w')))}")
@@ -113,10 +113,10 @@ class Kvd(Changes, KvdForm):
         self.eventually("kvctl put key other")
 
 
-class Restore(WitnessCase):
+class Restore(KvbusEtcdForm):
     def test_the_witness_joins_members_that_were_restored_from_etcds_format(self):
-        self.found_with_witness()
-        self.put("n1", b"a")
+        found_with_witness(self)
+        put(self, "n1", b"a")
         self.ctl("n1", "snapshot save s.db; kvctl snapshot convert s.db old.kvb")
         self.stop_all()
         self.sh("rm -r *.etcd; for n in n1 n2; do kvctl snapshot restore old.kvb --data-dir $n.etcd; done")
@@ -124,23 +124,23 @@ class Restore(WitnessCase):
         self.run_member("w", *self.first_start("w", self.ports), "--initial-cluster-state=existing")
         self.await_metric("n1", "kvbus_cluster_level", lambda level: level >= 19)
         self.kill("n1")
-        self.assertEqual(self.count("n2"), 1)
+        self.assertEqual(count_keys(self, "n2"), 1)
 
 
-class Settings(WitnessCase):
+class Settings(KvbusEtcdForm):
     def refusal(self, name, *flags):
         return self.attempt(" ".join(["kvbus-etcd", *self.flags_of(name), *flags])).stderr.decode()
 
     def test_a_directory_keeps_its_role(self):
-        self.found_with_witness()
-        self.put("n1", b"a")
+        found_with_witness(self)
+        put(self, "n1", b"a")
         self.stop_all()
         self.assertIn("start it with --witness", self.refusal("w", "--witness=false"))
         self.assertIn("is the directory of a member with data", self.refusal("n1", "--witness"))
         self.assertIn("a witness holds no data", self.refusal("w", "--force-new-cluster"))
         self.assertIn("is that of a witness", self.refusal("w", "--witness=false", "--force-new-cluster"))
         self.start_members("n1", "n2", "w")
-        self.assertEqual(self.count("n2"), 1)
+        self.assertEqual(count_keys(self, "n2"), 1)
 
     def test_a_founder_needs_both_settings(self):
         issue_authority(self, "ca")
@@ -153,14 +153,14 @@ class Settings(WitnessCase):
         self.bootstrap(["n1", "n2", "w"], "--initial-witness=w")
 
 
-class OlderRelease(OldRelease, WitnessCase):
+class OlderRelease(OldRelease, KvbusEtcdForm):
     def test_the_witness_waits_for_the_upgrade(self):
         self.found_cluster(3)
         self.kvd = KVD
         for name in ("n1", "n2"):
             self.stop(name)
             self.start_members(name)
-        self.answer(self.client("n1"), "MemberAdd", peerURLs=[self.peer_url("w")])
+        answer(self, self.client("n1"), "MemberAdd", peerURLs=[self.peer_url("w")])
         self.run_member("w", *self.first_start("w", ["n1", "w"]), "--initial-cluster-state=existing", wait=False)
         self.wait_for_log("w", "waits for n3: run kvbus 0.28 or later there")
         self.stop("n3")

@@ -1,48 +1,47 @@
 """leader-priority. A member must be healthy for 15 s before it gets the leadership."""
 import time
 
+from conditions.forms import KvbusEtcdForm, kvctl_at
 from harness.certificates import issue_authority, issue_host
 from harness.cluster import wait_for
-from witness.fixture import WitnessCase
+from witness.fixture import leader_first
 
 WAIT_SECONDS = 15
+PRIORITY = "--leader-priority=5"
 
 
-class Preferred(WitnessCase):
-    def flags_of(self, name):
-        return [*super().flags_of(name), f"--leader-priority={5 if name == 'n3' else 0}"]
-
-    def start_without_preferred_leader(self):
-        issue_authority(self, "ca")
-        issue_host(self, "peer")
-        self.names = ["n1", "n2", "n3"]
-        self.bootstrap(self.names[:2], absent=["n3"])
-        self.run_member("n3", *self.first_start("n3", self.names))
-
-    def term(self):
-        return self.metric("n1", "kvbus_raft_term")
+def start_without_preferred_leader(case):
+    issue_authority(case, "ca")
+    issue_host(case, "peer")
+    case.names = ["n1", "n2", "n3"]
+    case.bootstrap(case.names[:2], "--leader-priority=0", absent=["n3"])
+    case.run_member("n3", PRIORITY, *case.first_start("n3", case.names))
 
 
-class Moves(Preferred):
+def term_of(case):
+    return case.metric("n1", "kvbus_raft_term")
+
+
+class Moves(KvbusEtcdForm):
     def test_leadership_moves_to_the_preferred_member_unless_an_operator_has_chosen(self):
-        self.start_without_preferred_leader()
-        wait_for(lambda: self.leader_first()[0] == "n3", self.logs)
-        self.sh(f"{self.kvctl('n2')} move-leader n1")
-        term = self.term()
+        start_without_preferred_leader(self)
+        wait_for(lambda: leader_first(self)[0] == "n3", self.logs)
+        self.sh(f"{kvctl_at(self, 'n2')} move-leader n1")
+        term = term_of(self)
         time.sleep(2 * WAIT_SECONDS + 5)  # The short leadership has doubled the wait.
-        self.assertEqual((self.leader_first()[0], self.term()), ("n1", term))
+        self.assertEqual((leader_first(self)[0], term_of(self)), ("n1", term))
 
 
-class Restarts(Preferred):
+class Restarts(KvbusEtcdForm):
     def test_a_preferred_member_that_restarts_causes_no_election(self):
-        self.start_without_preferred_leader()
-        term, end = self.term(), time.monotonic() + 3 * WAIT_SECONDS
+        start_without_preferred_leader(self)
+        term, end = term_of(self), time.monotonic() + 3 * WAIT_SECONDS
         for restarts in range(1, 100):
             time.sleep(1 + restarts % 5)  # The member is healthy, but never for long enough.
             (self.kill if restarts % 2 else self.stop)("n3")
-            self.start_members("n3")
+            self.run_member("n3", PRIORITY)
             if time.monotonic() > end:
                 break
-        print(f"{restarts} restarts, {self.term() - term:.0f} elections")
-        self.assertEqual(self.term(), term)
-        wait_for(lambda: self.leader_first()[0] == "n3", self.logs)
+        print(f"{restarts} restarts, {term_of(self) - term:.0f} elections")
+        self.assertEqual(term_of(self), term)
+        wait_for(lambda: leader_first(self)[0] == "n3", self.logs)

@@ -4,10 +4,11 @@ import re
 import time
 from pathlib import Path
 
+from conditions.forms import KvbusEtcdForm
 from etcd_api.fixture import figure_of
 from harness.cluster import IS_SANITIZED
 from harness.conditions import HOST
-from witness.fixture import WitnessCase
+from witness.fixture import await_release, count_keys, found_with_witness, leader_first, put
 
 MEGABYTES = int(os.environ.get("KVBUS_TEST_MEGABYTES", 60))
 MARK = b"not-for-the-witness"
@@ -24,9 +25,8 @@ def written_bytes(process):
     return int(re.search(r"\bwrite_bytes: (\d+)", Path(f"/proc/{process.pid}/io").read_text())[1])
 
 
-class Secrecy(WitnessCase):
+class MarkedValue:
     partitions = True  # The capture needs a namespace in which only this cluster runs.
-    peer_scheme = "http"
 
     def flags_of(self, name):
         flags = [flag for flag in super().flags_of(name) if self.peer_scheme == "https" or not flag.startswith("--peer-")]
@@ -38,9 +38,9 @@ class Secrecy(WitnessCase):
         self.spawn("capture", ["tcpdump", "-Z", "root", "-U", "-i", "lo", "-w", "w.pcap", "ip[1] = 4"], "listening on")
         self.sh("nft -f -", f"""table ip copy {{ chain out {{ type filter hook output priority 1;
             ct mark {self.links.groups["w"]} ip dscp set 1; tcp dport {self.ports["w"] + 1} ip dscp set 1; tcp sport {self.ports["w"] + 1} ip dscp set 1; }}; }}""".encode())
-        self.found_with_witness()
+        found_with_witness(self)
         witness, began, written = self.nodes["w"], time.monotonic(), written_bytes(self.nodes["w"])
-        leader, follower = self.leader_first()
+        leader, follower = leader_first(self)
         client = self.client(leader)
         client.UserAdd(name=MARK.decode(), password="secret")
         for number in range(10 * MEGABYTES):
@@ -48,15 +48,15 @@ class Secrecy(WitnessCase):
             if number == 5 * MEGABYTES:
                 self.kill(follower)
         self.start_members(follower)
-        self.await_release()
+        await_release(self)
         self.kill(leader)
-        self.put(follower, MARK, MARK)
+        put(self, follower, MARK, MARK)
 
         minutes = max(1, (time.monotonic() - began) / 60)
         peak, written = figure_of(witness, "VmHWM") / 1024, (written_bytes(witness) - written) / 1024 / minutes
         print(f"{MEGABYTES} MB of state: the witness has had {peak:.1f} MiB of memory, and has written {written:.0f} KiB a minute")
         self.assertLess(written, 1024)
-        self.assertEqual(self.count(follower), 10 * MEGABYTES + 1)
+        self.assertEqual(count_keys(self, follower), 10 * MEGABYTES + 1)
         if not IS_SANITIZED:
             self.assertLess(peak, 32)
             self.assertTrue(any(MARK in part for part in memory_of(self.nodes[follower])))
@@ -68,5 +68,9 @@ class Secrecy(WitnessCase):
         self.assertFalse([path for path in (self.dir / "w.etcd").rglob("*") if path.is_file() and MARK in path.read_bytes()])
 
 
-class WithTls(Secrecy):
+class Secrecy(MarkedValue, KvbusEtcdForm):
+    peer_scheme = "http"
+
+
+class WithTls(MarkedValue, KvbusEtcdForm):
     peer_scheme = "https"
