@@ -7,16 +7,17 @@ from etcd_api.fixture import EtcdCase
 from security.fixture import add_alice
 
 
+def start_console(case, flags=""):
+    """Returns its address."""
+    name = f"ui{len(case.nodes)}"
+    case.spawn(name, ["kvctl", "--command-timeout=30s", "ui", *flags.split()], "Open that address")
+    return re.search(r"http://\S+", case.log(name))[0]
+
+
 class ConsoleCase(EtcdCase):
     def found_cluster(self, count):
         self.start_all(self.configure(count, keys=True))
         add_alice(self)
-
-    def start_console(self, flags=""):
-        """Returns its address."""
-        name = f"ui{len(self.nodes)}"
-        self.spawn(name, ["kvctl", "--command-timeout=30s", "ui", *flags.split()], "Open that address")
-        return re.search(r"http://\S+", self.log(name))[0]
 
     def store(self, values):
         self.sh("kvctl import", "".join(json.dumps({"key": base64.b64encode(key).decode(), "value": base64.b64encode(value).decode()})

@@ -4,27 +4,28 @@ import re
 import time
 from statistics import median
 
-from console.page import PageCase
+from console.fixture import ConsoleCase, start_console
+from console.page import ConsolePage
 from harness.cluster import BOUNDS_SPEED
 
 RATE = 10_000
 
 
-class MillionKeys(PageCase):
+class MillionKeys(ConsoleCase):
     def measure(self, address):
         """The seconds of each step, as medians of three."""
         steps = {"first screen": (lambda: self.page.open(address), "#tree", "500,000 keys"),
-                 "a folder of 500,000 keys": (lambda: self.choose("flat/"), "#tree", "k000000000000199"),
-                 "a key": (lambda: self.choose("k000000000000001"), "#facts", "version"),
-                 "the next page": (lambda: self.choose("Next page"), "#tree", "k000000000000399"),
-                 "a folder of 1,000 folders": (lambda: self.choose("nested/"), "#tree", "199/"),
-                 "a folder of 500 keys": (lambda: self.choose("007/"), "#tree", "key-199")}
+                 "a folder of 500,000 keys": (lambda: self.page.choose("flat/"), "#tree", "k000000000000199"),
+                 "a key": (lambda: self.page.choose("k000000000000001"), "#facts", "version"),
+                 "the next page": (lambda: self.page.choose("Next page"), "#tree", "k000000000000399"),
+                 "a folder of 1,000 folders": (lambda: self.page.choose("nested/"), "#tree", "199/"),
+                 "a folder of 500 keys": (lambda: self.page.choose("007/"), "#tree", "key-199")}
         times = {name: [] for name in steps}
         for _ in range(3):
             for name, (step, selector, text) in steps.items():
                 begun = time.monotonic()
                 step()
-                self.shows(selector, text)
+                self.page.shows(selector, text)
                 times[name].append(time.monotonic() - begun)
         medians = {name: median(seconds) for name, seconds in times.items()}
         print(", ".join(f"{name} {seconds:.2f} s" for name, seconds in medians.items()))
@@ -36,8 +37,8 @@ class MillionKeys(PageCase):
         bench = f"kvbench --endpoints {endpoint} --key-file .config/kvbus/kvctl.key --prefix flat/ --keys 500000 --value-size 64"
         self.sh(f"{bench} load")
         self.store({b"nested/%03d/key-%03d" % divmod(number, 500): b"value" for number in range(500_000)})
-        self.open_page()
-        address = self.start_console()
+        self.page = ConsolePage(self)
+        address = start_console(self)
         self.assertTrue(self.measure(address) < 1 or not BOUNDS_SPEED)
 
         def revision():
@@ -46,9 +47,9 @@ class MillionKeys(PageCase):
         self.eventually(f"kvctl get none --rev {revision() + 2 * RATE}")
         begun, first = time.monotonic(), revision()
         slowest = self.measure(address)
-        self.choose("key-001")
-        self.enter("saved under load")
-        self.click("Save")
+        self.page.choose("key-001")
+        self.page.enter("saved under load")
+        self.page.click_text("Save")
         self.assertEqual(self.stored("nested/007/key-001"), {b"nested/007/key-001": (b"saved under load", 2)})
         rate = (revision() - first) / (time.monotonic() - begun)
         print(f"at {rate:.0f} changes a second")

@@ -3,7 +3,7 @@ import http.client
 import json
 from urllib.parse import urlsplit
 
-from console.fixture import ConsoleCase
+from console.fixture import ConsoleCase, start_console
 from etcd_api.fixture import b64
 from harness.cluster import PATIENCE
 
@@ -29,7 +29,7 @@ class Server(ConsoleCase):
                             **{"Origin": f"http://{urlsplit(address).netloc}"} | headers)
 
     def test_each_call_needs_the_token_and_the_consoles_own_origin(self):
-        address, other = self.start_console(), self.start_console()
+        address, other = start_console(self), start_console(self)
         bare = address.partition("#")[0]
         for name in READS + WRITES:
             for wrong in (bare, address[:-1], f"{bare}#{urlsplit(other).fragment}"):
@@ -45,12 +45,12 @@ class Server(ConsoleCase):
         self.assertNotIn(urlsplit(address).fragment.encode(), page.read())
 
     def test_read_only_refuses_each_write(self):
-        address = self.start_console("--read-only")
+        address = start_console(self, "--read-only")
         self.assertEqual({name: self.post(address, name).status for name in READS + WRITES}, dict.fromkeys(READS, 200) | dict.fromkeys(WRITES, 403))
         self.assertEqual(self.stored(), {b"secret": (b"hidden", 1)})
 
     def test_a_user_has_only_its_own_permissions(self):
-        address = self.start_console("--keys alice.key")
+        address = start_console(self, "--keys alice.key")
         for name in ("get", "history", "plan", *WRITES):
             self.assertEqual(json.load(self.post(address, name)).get("code"), "permission_denied", name)
         for name in READS:
@@ -58,7 +58,7 @@ class Server(ConsoleCase):
 
     def test_a_keys_history_has_all_its_lives_and_a_folders_can_be_narrowed(self):
         self.sh("kvctl put other 1; kvctl del secret; kvctl put secret a; kvctl del other; kvctl put secret b")
-        address = self.start_console()
+        address = start_console(self)
 
         def changes(**arguments):
             found, last = [], 7
@@ -75,7 +75,7 @@ class Server(ConsoleCase):
 
     def test_a_folder_is_exported_in_pages_and_deleted_only_as_listed(self):
         self.store({b"app/%d" % number: b"\xff" for number in range(1100)})
-        address, folder, lines, after = self.start_console("--keys alice.key"), {"key": b64("app/")}, "", ""
+        address, folder, lines, after = start_console(self, "--keys alice.key"), {"key": b64("app/")}, "", ""
         while reply := json.load(self.post(address, "export", {"after": after})):
             lines, after = lines + reply["lines"], reply["last"]
         self.assertEqual(lines, self.sh("kvctl export app/ --text"))
@@ -88,7 +88,7 @@ class Server(ConsoleCase):
             self.assertEqual(len(self.stored()), 1102 if code else 1)
 
     def test_bad_arguments_are_refused(self):
-        address = self.start_console()
+        address = start_console(self)
         for arguments in ([], {"key": "no base64!"}, {"revision": -1}, {"revision": 1.5}):
             self.assertEqual(self.post(address, "get", arguments).status, 400, arguments)
         for name in READS + WRITES:

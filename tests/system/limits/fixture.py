@@ -4,7 +4,7 @@ import socket
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from console.fixture import ConsoleCase
+from console.fixture import ConsoleCase, start_console
 from etcd_api.fixture import EtcdCase, Http2, figure_of, grpc_message
 from etcd_api.grpc_client import PATHS, TYPES, failure_of
 from harness.cluster import PATIENCE
@@ -66,7 +66,7 @@ class ConsoleLimitsCase(ConsoleCase):
         self.found_cluster(1)
 
     def open_console(self):
-        self.address = urlsplit(self.start_console())
+        self.address = urlsplit(start_console(self))
 
     def send(self, request):
         connection = self.enterContext(socket.create_connection(("127.0.0.1", self.address.port), PATIENCE))

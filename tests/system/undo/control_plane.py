@@ -8,7 +8,6 @@ import socket
 import struct
 import time
 
-from console.page import PageCase
 from etcd_member.kubeadm_test import HOSTS, KubeadmCase
 from etcd_member.kubernetes import conda_program, kubernetes_program
 from harness.certificates import issue_authority
@@ -30,7 +29,7 @@ def manifest(api_version, kind, name, **fields):
     return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, **fields.pop("metadata", {})}, **fields}
 
 
-class ControlPlaneCase(KubeadmCase, PageCase):
+class ControlPlaneCase(KubeadmCase):
     def setUp(self):
         super().setUp()
         self.manager = kubernetes_program("kube-controller-manager")

@@ -7,6 +7,8 @@ import json
 import os
 import time
 
+from console.fixture import start_console
+from console.page import ConsolePage
 from harness.cluster import wait_for
 from undo.control_plane import ControlPlaneCase, manifest, manuals_command
 from undo.informer import Informer
@@ -58,15 +60,15 @@ class LargeNamespace(ControlPlaneCase):
         with Informer(f"https://10.0.0.1:6443/api/v1/namespaces/{namespace}/configmaps", self.dir / "ca.crt") as informer:
             self.assertEqual((informer.names, self.resolve(f"s0.{namespace}")), (set(), None))
             self.restart_members()
-            self.page.open(self.start_console())
+            self.page.open(start_console(self))
             row = f"deletedNamespace {namespace}"
-            self.shows("#changes-list", row)
-            self.assertNotIn("ConfigMap", self.text("#changes-list"))
-            self.click(row, "#changes-list summary")
-            self.click("Restore", "#changes-list li:has(details[open]) button")
-            self.shows("#dialog", f"/registry/namespaces/{namespace}")
-            self.confirm("Revert")
-            self.shows("#notice", "Reverted")
+            self.page.shows("#changes-list", row)
+            self.assertNotIn("ConfigMap", self.page.text("#changes-list"))
+            self.page.click_text(row, "#changes-list summary")
+            self.page.click_text("Restore", "#changes-list li:has(details[open]) button")
+            self.page.shows("#dialog", f"/registry/namespaces/{namespace}")
+            self.page.confirm("Revert")
+            self.page.shows("#notice", "Reverted")
             self.sh("kubectl create namespace other")
             self.kubectl("-n other create", services(40))
             names = {f"c{number}" for number in range(CONFIG_MAPS)} | {"kube-root-ca.crt"}
@@ -83,7 +85,7 @@ class LargeNamespace(ControlPlaneCase):
         for namespace in addresses:
             self.sh(f"kubectl delete namespace {namespace}")
         self.compact(by_apiserver=RESTORES > 0)
-        self.open_page()
+        self.page = ConsolePage(self)
         for namespace in addresses:
             self.restore(namespace, addresses[namespace])
 
@@ -141,15 +143,15 @@ class Actions(ControlPlaneCase):
     def undo_one_change_in_the_console(self):
         self.sh("kubectl -n shop set image deployment/web main=web.invalid/web:3; kubectl -n other create configmap old; kubectl -n other delete configmap old")
         self.await_controllers("shop", 3)
-        self.open_page()
-        self.shows("#changes-list", "kubectl-set")
-        self.click("changedDeployment web", "#changes-list summary")
-        self.shows("#changes-list", "web.invalid/web:3")
-        self.screenshots("changes")
-        self.click("Undo", "#changes-list li:has(details[open]) button")
-        self.screenshots("undo-change")
-        self.confirm("Revert")
-        self.shows("#notice", "Reverted 1 key")
+        self.page = ConsolePage(self)
+        self.page.shows("#changes-list", "kubectl-set")
+        self.page.click_text("changedDeployment web", "#changes-list summary")
+        self.page.shows("#changes-list", "web.invalid/web:3")
+        self.page.screenshots("changes")
+        self.page.click_text("Undo", "#changes-list li:has(details[open]) button")
+        self.page.screenshots("undo-change")
+        self.page.confirm("Revert")
+        self.page.shows("#notice", "Reverted 1 key")
 
     def restore_a_deployment(self):
         def owned():
