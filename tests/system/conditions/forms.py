@@ -80,6 +80,11 @@ class KvbusEtcdForm(MemberCase):
     clients_wait_for_ready = True
     peer_scheme = "https"
 
+    def setUp(self):
+        super().setUp()
+        issue_authority(self, "ca")
+        issue_host(self, "peer")
+
     def needs_etcd(self):
         """These tests use gRPC instead of etcdctl."""
 
@@ -88,20 +93,12 @@ class KvbusEtcdForm(MemberCase):
                 *["--witness"] * name.startswith("w")]
 
     def found_cluster(self, count):
-        issue_authority(self, "ca")
-        issue_host(self, "peer")
         self.bootstrap([f"n{number}" for number in range(1, count + 1)])
 
     def join_cluster(self, name):
         added = answer(self, self.client("n1"), "MemberAdd", peerURLs=[self.peer_url(name)])
         self.assertTrue(isinstance(added, dict) or "already exists" in added, added)
         self.run_member(name, *self.first_start(name, self.ports), "--initial-cluster-state=existing")
-
-    def start_members(self, *names):
-        for name in names:
-            self.run_member(name, wait=False)
-        for name in names:
-            self.await_ready(name)
 
     def stop_member(self, name):
         self.stop(name)

@@ -2,11 +2,9 @@
 import re
 
 from etcd_api.fixture import b64, prefix, text_of
-from etcd_member.fixture import MemberCase
+from etcd_member.fixture import NAMES, MemberCase
 from harness.cluster import PATIENCE, wait_for
 from harness.conditions import HOST
-
-NAMES = ["m1", "m2", "m3"]
 
 
 class Core(MemberCase):

@@ -63,6 +63,12 @@ class MemberCase(EtcdCase):
         endpoints = ",".join(f"{HOST}:{self.ports[name]}" for name in NAMES)
         self.eventually(f"etcdctl --endpoints {endpoints} move-leader {self.members('m1')['m1']['ID']:x}")
 
+    def start_members(self, *names, flags=()):
+        for name in names:
+            self.run_member(name, *flags, wait=False)
+        for name in names:
+            self.await_ready(name)
+
     def await_ready(self, name):
         """Since the member's last start."""
         self.wait_for_log(name, READY, self.log_starts.get(name, 0))

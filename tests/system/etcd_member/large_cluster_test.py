@@ -13,7 +13,7 @@ from pathlib import Path
 from statistics import median
 
 from etcd_api.go_program import build_go_program
-from etcd_member.fixture import READY, MemberCase
+from etcd_member.fixture import NAMES, READY, MemberCase
 from harness.cluster import BOUNDS_SPEED, PATIENCE, wait_for
 
 SCALE = float(os.environ.get("KVBUS_TEST_SCALE", 1))
@@ -21,7 +21,6 @@ MINUTE = 60 * SCALE
 MINUTES = 20
 WATCHES_RETURN = 2 + MINUTE / 6  # seconds between a slow restart and the compaction of what its watches need
 DEADLINE = 15 * PATIENCE  # for steps that move all the data
-NAMES = ["m1", "m2", "m3"]
 SPARED = "m1"
 KILLS = [("leader", "m3"), ("leader", "m2"), ("follower", "m3"), ("follower", "m2")]
 FLAGS = [f"--watch-progress-notify-interval={int(5000 * SCALE)}ms"]  # as kubeadm sets it

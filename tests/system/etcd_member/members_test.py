@@ -24,11 +24,7 @@ class Members(MemberCase):
         self.put("large", "v" * 1_400_000, node="m2")
         self.run_member("m3", *self.first_start("m3", ["m1", "m2", "m3"]))
         self.stop_all()
-        logged = {name: len(self.log(name)) for name in self.ports}
-        for name in self.ports:
-            self.run_member(name, wait=False)
-        for name in self.ports:
-            self.wait_for_log(name, READY, logged[name])
+        self.start_members(*self.ports)
         self.assertEqual(len(self.ctl("m3", "get large --print-value-only")), 1_400_000)
         self.assertEqual({name: member["peerURLs"] for name, member in self.members("m1").items()},
                          {name: [self.peer_url(name)] for name in self.ports})

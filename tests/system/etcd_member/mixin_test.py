@@ -9,12 +9,11 @@ import urllib.parse
 from unittest import mock
 
 from etcd_api.fixture import b64
-from etcd_member.fixture import MemberCase
-from harness.cluster import BUILD, wait_for
+from etcd_member.fixture import NAMES, MemberCase
+from harness.cluster import BUILD, SLOW_DISK, wait_for
 from harness.ports import reserve_ports
-from kvd.fixture import SLOW_DISK, SOURCE, fetch, prometheus_program
+from kvd.fixture import SOURCE, fetch, prometheus_program
 
-NAMES = ["m1", "m2", "m3"]
 QUOTA = 64 << 20
 
 

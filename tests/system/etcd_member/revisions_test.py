@@ -4,12 +4,9 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 from backups.fixture import findings, restore, revision_in, run_etcd, save_and_go_on
+from etcd_api.fixture import revision_of
 from etcd_member.fixture import NAMES, MemberCase
 from harness.cluster import wait_for
-
-
-def revision_of(reply):
-    return int(reply["header"]["revision"])
 
 
 class Revisions(MemberCase):

@@ -2,10 +2,8 @@
 import time
 
 from etcd_api.fixture import b64
-from etcd_member.fixture import MemberCase
+from etcd_member.fixture import NAMES, MemberCase
 from harness.cluster import BOUNDS_SPEED, SLOW_DISK, wait_for
-
-NAMES = ["m1", "m2", "m3"]
 
 
 class LeaseClock(MemberCase):

@@ -7,10 +7,9 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from harness.cluster import BUILD, PATIENCE, ClusterCase, wait_for
+from harness.cluster import BUILD, PATIENCE, SLOW_DISK, ClusterCase, wait_for
 
 SOURCE = Path(__file__).resolve().parents[3]
-SLOW_DISK = BUILD / "tests/system/libpreload_slow_disk.so"
 
 
 def with_library(script, *arguments):

@@ -4,11 +4,10 @@ import os
 import subprocess
 from collections import Counter
 
-from etcd_member.fixture import READY, MemberCase
+from etcd_member.fixture import NAMES, READY, MemberCase
 from harness.cluster import BUILD, PATIENCE, wait_for
 from harness.conditions import HOST
 
-NAMES = ["m1", "m2", "m3"]
 IS_ETCD = os.environ.get("KVBUS_TEST_SERVER") == "etcd"
 REQUIRES_LEADER = [("hasleader", "true")]
 

@@ -2,7 +2,8 @@
 import signal
 import time
 
-from overload.fixture import NAMES, ThreeMembers
+from etcd_member.fixture import NAMES
+from overload.fixture import ThreeMembers
 
 
 class Interruptions(ThreeMembers):

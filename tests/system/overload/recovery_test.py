@@ -7,9 +7,10 @@ import sys
 import unittest
 
 from etcd_api.fixture import figure_of
+from etcd_member.fixture import NAMES
 from harness.cluster import BOUNDS_SPEED
 from harness.conditions import HOST
-from overload.fixture import IS_ETCD, NAMES, Load, ThreeMembers
+from overload.fixture import IS_ETCD, Load, ThreeMembers
 from overload.resources import limit_links, mount_slow_disks, share_one_core
 
 CALM, OVERLOAD, RECOVERY = 4, 20, 5  # seconds

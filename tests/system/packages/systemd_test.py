@@ -8,9 +8,8 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from harness.cluster import BUILD, wait_for
+from harness.cluster import BUILD, SLOW_DISK, wait_for
 from harness.writer import KvctlShell, Writer
-from kvd.fixture import SLOW_DISK
 from manual.pages import procedures
 from packages.machine import Machine
 from security.fixture import OLDER

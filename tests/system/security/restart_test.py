@@ -1,9 +1,9 @@
 """Who may do what by both protocols, with a quorum, and at the only member that returns after a crash."""
 from concurrent.futures import ThreadPoolExecutor
 
+from etcd_member.fixture import NAMES
 from kvctl.client_url import USERS, ClientUrlCase, certificate
 
-NAMES = ["m1", "m2", "m3"]
 CALLERS = ("root", "alice", "server")  # The certificate `server` names no user.
 READS = {"get app/k --consistency s": {"root", "alice"}, "get other --consistency s": {"root"}, "snapshot save $RANDOM.db": {"root"}}
 CHANGES = ("user add bob --no-password", "user grant-role alice root", "role delete app", "auth disable",

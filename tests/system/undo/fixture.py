@@ -23,7 +23,4 @@ class HistoryCase(MemberCase):
     def restart(self, names, *flags):
         for name in names:
             self.stop(name)
-        for name in names:
-            self.run_member(name, *flags, wait=False)
-        for name in names:
-            self.await_ready(name)
+        self.start_members(*names, flags=flags)

@@ -23,7 +23,7 @@ class RandomHistories(HistoryCase):
     def flags_of(self, name):
         return [*super().flags_of(name), *self.first_start(name, THREE), f"--data-dir={name}.disk/data", *SHORT_LOG]
 
-    def start_members(self, names):
+    def start_on_disks(self, names):
         for name in names:
             self.run_member(name, wait=False, prefix=["env", *self.disks[name][1]])
         for name in names:
@@ -57,7 +57,7 @@ class RandomHistories(HistoryCase):
         names = self.dice.sample(THREE, self.dice.randint(1, 3))
         for name in names:
             self.stop(name)
-        self.start_members(names)
+        self.start_on_disks(names)
 
     def cut_power(self):
         names = self.dice.sample(THREE, self.dice.randint(1, 3))
@@ -65,7 +65,7 @@ class RandomHistories(HistoryCase):
             self.kill(name)
         for name in names:
             self.tell_disk(name, f"cut {self.dice.getrandbits(32)}")
-        self.start_members(names)
+        self.start_on_disks(names)
 
     def catch_up_by_snapshot(self):
         late, other = self.dice.sample(THREE, 2)
@@ -74,7 +74,7 @@ class RandomHistories(HistoryCase):
             for _ in range(compactions):
                 self.write(other, 20, 50_000)
                 self.compact_at(other)
-            self.start_members([late])
+            self.start_on_disks([late])
             if self.metric(late, "kvbus_snapshots_installed_total"):
                 return
         self.fail("no snapshot was installed")
@@ -85,7 +85,7 @@ class RandomHistories(HistoryCase):
             for file in sorted(self.dir.glob(f"{name}.disk/data/**/history/*"))[:self.dice.randint(1, 3)]:
                 file.unlink()
             self.tell_disk(name, "sync")
-            self.start_members([name])
+            self.start_on_disks([name])
         self.may_have_gap = True
 
     def read(self, arguments, revision):
@@ -108,7 +108,7 @@ class RandomHistories(HistoryCase):
 
     def run_history(self, seed):
         self.dice, self.model, self.may_have_gap = random.Random(seed), [{}, {}], False
-        self.start_members(THREE)
+        self.start_on_disks(THREE)
         faults = [self.restart_some, self.cut_power, self.cut_power, self.catch_up_by_snapshot]
         for fault in [*self.dice.sample(faults, len(faults)), self.lose_files]:
             self.write(self.dice.choice(THREE), 30)

@@ -2,13 +2,10 @@
 import json
 
 from conditions.forms import answer
-from harness.certificates import issue_authority, issue_host
 from harness.cluster import wait_for
 
 
 def found_with_witness(case, count=2):
-    issue_authority(case, "ca")
-    issue_host(case, "peer")
     case.names = [f"n{number}" for number in range(1, count + 1)]
     case.bootstrap([*case.names, "w"], "--initial-witness=w")
 

@@ -3,7 +3,6 @@ import re
 import shutil
 
 from conditions.forms import KvbusEtcdForm, KvdForm, answer, kvctl_at
-from harness.certificates import issue_authority, issue_host
 from harness.cluster import KVD, wait_for
 from harness.conditions import HOST
 from harness.writer import Writer
@@ -143,8 +142,6 @@ class Settings(KvbusEtcdForm):
         self.assertEqual(count_keys(self, "n2"), 1)
 
     def test_a_founder_needs_both_settings(self):
-        issue_authority(self, "ca")
-        issue_host(self, "peer")
         founders = self.first_start("w", ["n1", "n2", "w"])
         self.assertIn("--initial-witness w on all members", self.refusal("w", *founders))
         self.assertIn("start it with --witness", self.refusal("w", *founders, "--initial-witness=w", "--witness=false"))

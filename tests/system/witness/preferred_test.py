@@ -2,7 +2,6 @@
 import time
 
 from conditions.forms import KvbusEtcdForm, kvctl_at
-from harness.certificates import issue_authority, issue_host
 from harness.cluster import wait_for
 from witness.fixture import leader_first
 
@@ -11,8 +10,6 @@ PRIORITY = "--leader-priority=5"
 
 
 def start_without_preferred_leader(case):
-    issue_authority(case, "ca")
-    issue_host(case, "peer")
     case.names = ["n1", "n2", "n3"]
     case.bootstrap(case.names[:2], "--leader-priority=0", absent=["n3"])
     case.run_member("n3", PRIORITY, *case.first_start("n3", case.names))
