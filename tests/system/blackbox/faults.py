@@ -10,6 +10,7 @@ from harness.processes import signal_unit
 NETWORK_FAULTS = ["isolate", "cut outgoing", "cut incoming", "cut one link", "cut all links"]
 PROCESS_FAULTS = ["freeze", "kill", "burst"]
 KINDS = [*NETWORK_FAULTS, *PROCESS_FAULTS, "strand"]
+ISOLATIONS_MAX = 30
 BURST_PUTS, BURST_TIMEOUTS = (200, 1000), (0.3, 2, 10)  # at each victim; seconds
 CANCEL_SECONDS = 0.2  # A member gets this long to notice that a call has ended.
 
@@ -48,7 +49,7 @@ def isolate_dispensable(played, victim):
     """Tries again if the cut finds the victim with writes that only it has, since the others must then wait for it."""
     cluster = played.cluster
     others = [name for name in cluster.clients if name != victim]
-    while True:
+    for _ in range(ISOLATIONS_MAX):
         played.wait(lambda: cluster.has_leader(victim), lambda: f"{victim} to know a leader")
         played.wait(cluster.is_witness_released, lambda: "the release of the witness")
         cuts = cluster.links.cut([victim])
@@ -58,6 +59,7 @@ def isolate_dispensable(played, victim):
         if any(map(cluster.is_leader, others)):
             return cuts
         cluster.links.heal(cuts)
+    raise AssertionError(f"the others waited for {victim} after each of {ISOLATIONS_MAX} cuts")
 
 
 def strand(played, victim):

@@ -38,7 +38,6 @@ class Latency(KvbusEtcdForm):
 
     def test_no_call_waits_for_the_witness(self):
         found_with_witness(self)
-        await_release(self)
         client = self.client(leader_first(self)[0])
         writes, reads = {}, {}
         for _ in range(9 if BOUNDS_SPEED else 1):
@@ -58,11 +57,11 @@ class Latency(KvbusEtcdForm):
         time.sleep(4)  # The members measure the round trip.
         await_release(self)
         leader = leader_first(self)[0]
-        log = self.dir / f"{leader}.log"
-        alarms = log.read_text().count("alarm WITNESS:")
+        known, began = self.log_length(leader), time.monotonic()
         for number in range(8):
             put(self, leader, b"k%d" % number)
-        self.assertLess(log.read_text().count("alarm WITNESS:") - alarms, 4)  # A busy machine may cause some.
+        self.assertGreater(time.monotonic() - began, 2 * ROUND_TRIP_MS / 1000, "the writes did not cross the distant link")
+        self.assertLess(self.log(leader)[known:].count("alarm WITNESS:"), 4)  # A busy machine may cause some.
 
     def test_the_witness_stands_in_for_either_stalled_disk(self):
         found_with_witness(self)

@@ -38,13 +38,15 @@ class TwoMembers(KvbusEtcdForm):
             with self.assertRaises(grpc.RpcError) as refusal:
                 self.client("w").channel.unary_unary(PATHS["Put"][0])(b"", metadata=[("client-api-version", release)])
             self.assertEqual(refusal.exception.code(), code)
-        self.assertIn("bad leader transferee", self.client(leader).attempt("MoveLeader", targetID=int(members[-1]["ID"])))
+        witness_id = next(int(member["ID"]) for member in members if member["name"] == "w")
+        self.assertIn("bad leader transferee", self.client(leader).attempt("MoveLeader", targetID=witness_id))
 
         self.kill(follower)
         put(self, leader, b"a")
         await_finding(self, leader, f"may be only on the disk of {leader}")
         for name in (leader, "w"):
             self.await_metric(name, 'kvbus_alarm{type="WITNESS"}', lambda value: value == 1)
+            self.await_metric(name, "kvbus_witness_stands_in", lambda value: value == 1)
             self.assertEqual([self.page(name, path)[0] for path in ("/health", "/readyz", "/livez")], [200] * 3)
             self.assertNotIn("alarms", self.client(name).Alarm())
         self.sh(f"{kvctl_at(self, leader)} endpoint health")
@@ -93,7 +95,6 @@ class TwoMembers(KvbusEtcdForm):
 
     def test_an_old_copy_of_the_witness_leads_to_histories_that_refuse_each_other(self):
         first, second = leader_first(self)
-        await_release(self)
         self.kill("w")
         self.sh("cp -a w.etcd old.etcd")
         self.start_members("w")

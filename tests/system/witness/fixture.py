@@ -8,6 +8,7 @@ from harness.cluster import wait_for
 def found_with_witness(case, count=2):
     case.names = [f"n{number}" for number in range(1, count + 1)]
     case.bootstrap([*case.names, "w"], "--initial-witness=w")
+    await_release(case)  # Until then, the loss of the leader may stop the cluster.
 
 
 def leader_first(case):

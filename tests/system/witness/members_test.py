@@ -3,11 +3,12 @@ import re
 import shutil
 
 from conditions.forms import KvbusEtcdForm, KvdForm, answer, kvctl_at
-from harness.cluster import KVD, wait_for
+from etcd_member.fixture import KVBUS_ETCD
+from harness.cluster import KVD, REMOVED_STATUSES, wait_for
 from harness.conditions import HOST
 from harness.writer import Writer
 from releases.soak_test import OldRelease
-from witness.fixture import count_keys, found_with_witness, put
+from witness.fixture import await_release, count_keys, found_with_witness, put
 
 
 class Changes:
@@ -19,7 +20,7 @@ class Changes:
     def replace(self, old, new):
         self.sh(f"{kvctl_at(self, 'n1')} member replace {old} {new}")
         self.assertIsNone(self.role_of(old))
-        self.nodes.pop(old).wait(60)
+        self.assertIn(self.nodes.pop(old).wait(60), REMOVED_STATUSES)
 
     def test_three_members_become_two_and_a_witness_and_three_again(self):
         self.found_cluster(3)
@@ -122,13 +123,16 @@ class Restore(KvbusEtcdForm):
         self.bootstrap(self.names, "--initial-witness=w", absent=["w"])
         self.run_member("w", *self.first_start("w", self.ports), "--initial-cluster-state=existing")
         self.await_metric("n1", "kvbus_cluster_level", lambda level: level >= 19)
+        await_release(self)
         self.kill("n1")
         self.assertEqual(count_keys(self, "n2"), 1)
 
 
 class Settings(KvbusEtcdForm):
     def refusal(self, name, *flags):
-        return self.attempt(" ".join(["kvbus-etcd", *self.flags_of(name), *flags])).stderr.decode()
+        start = self.attempt(" ".join([str(KVBUS_ETCD), *self.flags_of(name), *flags]))
+        self.assertGreater(start.returncode, 0, start.stderr)
+        return start.stderr.decode()
 
     def test_a_directory_keeps_its_role(self):
         found_with_witness(self)

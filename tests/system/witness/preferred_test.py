@@ -16,7 +16,7 @@ def start_without_preferred_leader(case):
 
 
 def term_of(case):
-    return case.metric("n1", "kvbus_raft_term")
+    return case.metric("n1", "kvbus_raft_term") or case.fail("n1 reports no term")
 
 
 class Moves(KvbusEtcdForm):

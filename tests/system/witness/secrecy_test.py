@@ -63,6 +63,7 @@ class MarkedValue:
             self.assertFalse(any(MARK in part for part in memory_of(witness)))
         self.stop("capture")
         traffic = (self.dir / "w.pcap").read_bytes()
+        self.assertGreater(len(traffic), 5000, "the capture lacks even the handshakes")
         self.assertEqual(f"{HOST}:{self.ports[leader] + 1}".encode() in traffic, self.peer_scheme == "http")
         self.assertNotIn(MARK, traffic)
         self.assertFalse([path for path in (self.dir / "w.etcd").rglob("*") if path.is_file() and MARK in path.read_bytes()])
