@@ -7,15 +7,12 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/invalid_input.h"
 #include "base/nearest_name.h"
 #include "config/settings_file.h"
 
 namespace kvbus::etcd {
 namespace {
-
-Error bad_usage(const std::string& message) {
-    return {Code::invalid_argument, message};
-}
 
 const Setting* find_setting(std::string_view name) {
     const auto found = std::ranges::find(setting_table(), name, &Setting::name);
@@ -75,7 +72,7 @@ Result<void> check_etcd_variables(const Arguments& flags) {
         variable.append(" is set, but kvetcd does not read it; pass --")
             .append(name)
             .append(", unset the variable, or run kvbus-etcd");
-        if (name.starts_with("client-") || name == "trusted-ca-file") return bad_usage(variable);
+        if (name.starts_with("client-") || name == "trusted-ca-file") return invalid_input(variable);
         log_warn(variable);
     }
     return {};
@@ -86,17 +83,17 @@ Result<std::pair<Arguments, Origins>> with_file(Arguments flags) {
     SettingsFile file;
     if (flags.contains("config")) {
         auto read = read_settings_file(flags["config"]);
-        if (!read) return bad_usage("--config: " + read.error().message);
+        if (!read) return invalid_input("--config: " + read.error().message);
         file = std::move(*read);
     }
     if (text_in(file.node, "serve-etcd") == "true" && !flags.contains("listen-client-urls"))
-        return bad_usage(file.node.at("serve-etcd").place +
-                         ": kvd serves the section [etcd] itself; disable kvetcd, or remove serve-etcd");
+        return invalid_input(file.node.at("serve-etcd").place +
+                             ": kvd serves the section [etcd] itself; disable kvetcd, or remove serve-etcd");
     for (const auto& [name, value] : file.etcd.value_or(Settings{})) {
         const Setting* setting = find_setting(name);
         if (setting == nullptr || setting->is_flag_only)
-            return bad_usage(value.place + ": [etcd] has no key '" + name + "'" +
-                             (setting == nullptr ? did_you_mean(name) : ""));
+            return invalid_input(value.place + ": [etcd] has no key '" + name + "'" +
+                                 (setting == nullptr ? did_you_mean(name) : ""));
         if (!value.text) return value.text.error();
         if (flags.emplace(name, *value.text).second) origins[name] = value.place;
     }
@@ -114,25 +111,26 @@ Result<Arguments> parse_flags(const std::vector<std::string>& words) {
     // CLI11 would take the next word for the value.
     for (const std::string& word : words)
         if (word.starts_with("--") && word.find('=') == word.size() - 1)
-            return bad_usage(word.substr(0, word.size() - 1) + " needs a value");
+            return invalid_input(word.substr(0, word.size() - 1) + " needs a value");
     CLI::App app;
     declare_flags(app);
     try {
         app.parse(std::vector(words.rbegin(), words.rend()));
     } catch (const CLI::ParseError& error) {
-        return bad_usage(error.what());
+        return invalid_input(error.what());
     }
     Arguments flags;
     for (const CLI::Option* option : app.parse_order()) {
         const std::string flag = option->get_name(), &value = option->results().front();
-        if (value.empty() || value.starts_with("--")) return bad_usage(flag + " needs a value");
+        if (value.empty() || value.starts_with("--")) return invalid_input(flag + " needs a value");
         if (!flags.emplace(flag.substr(2), value).second)
-            return bad_usage(flag + " is given twice; several values go into one, with commas between them");
+            return invalid_input(flag +
+                                 " is given twice; several values go into one, with commas between them");
     }
     const std::vector<std::string> unknown = app.remaining();
     if (unknown.empty()) return flags;
     const std::string flag = unknown.front().substr(0, unknown.front().find('='));
-    return bad_usage("unknown flag " + flag + did_you_mean(flag));
+    return invalid_input("unknown flag " + flag + did_you_mean(flag));
 }
 
 Result<Options> options_from(const Arguments& given) {

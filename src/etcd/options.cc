@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <string_view>
 
+#include "base/invalid_input.h"
 #include "base/log.h"
 #include "config/credential.h"
 #include "config/setting_values.h"
@@ -98,12 +99,8 @@ constexpr Setting settings[] = {
     {"help", std::nullopt, "", "Print this help", true},
 };
 
-Error invalid_setting(const std::string& message) {
-    return {Code::invalid_argument, message};
-}
-
 Error wrong_value(std::string_view name, const auto& given, const std::string& wanted) {
-    return invalid_setting(std::string(name) + ": is " + wanted + ", not " + given.text());
+    return invalid_input(std::string(name) + ": is " + wanted + ", not " + given.text());
 }
 
 // Checks what follows from the type of a setting alone.
@@ -117,7 +114,7 @@ Result<void> check_type(std::string_view name, const Value& given) {
         if (!given.is_within(1, UINT32_MAX)) return wrong_value(name, given, "a number from 1 to 4294967295");
     } else if constexpr (std::is_same_v<Value, setting::Urls> || std::is_same_v<Value, setting::Size>) {
         if (given.is_malformed() && (!given.empty() || name.ends_with("client-urls")))
-            return invalid_setting(std::string(name) + ": " + given.error());
+            return invalid_input(std::string(name) + ": " + given.error());
     }
     return {};
 }
@@ -130,15 +127,15 @@ Result<void> check_values(const Flags& flags) {
     if (!flags.api_threads.is_within(1, threads_max))
         return wrong_value("api-threads", flags.api_threads, "a number from 1 to 64");
     if (*flags.api_threads > threads_that_fit())
-        return invalid_setting("api-threads: the limit of " + std::to_string(open_files_max()) +
-                               " open files allows at most " + std::to_string(threads_that_fit()) +
-                               "; raise that limit");
+        return invalid_input("api-threads: the limit of " + std::to_string(open_files_max()) +
+                             " open files allows at most " + std::to_string(threads_that_fit()) +
+                             "; raise that limit");
     if (flags.max_reply_memory.value_or(reply_memory_min) < reply_memory_min)
         return wrong_value("max-reply-memory", flags.max_reply_memory, "at least 16MiB");
     if (!flags.watch_progress_notify_interval.is_within(1ns, Duration::max()))
-        return invalid_setting("watch-progress-notify-interval: is a time such as 5s or 10m");
+        return invalid_input("watch-progress-notify-interval: is a time such as 5s or 10m");
     if (!flags.election_timeout.is_within(1ns, 100s))
-        return invalid_setting("election-timeout: is a time up to 100s, such as 500ms");
+        return invalid_input("election-timeout: is a time up to 100s, such as 500ms");
     if (flags.log_level.is_malformed())
         return wrong_value("log-level", flags.log_level, "debug, info, warn or error");
     if (flags.log_format.is_malformed()) return wrong_value("log-format", flags.log_format, "text or json");
@@ -162,23 +159,23 @@ Result<TlsOptions> tls_from(const Flags& flags, bool is_used) {
     tls.allows_tls_1_2 = flags.tls_min_version.value_or(2) == 2;
     tls.allows_tls_1_3 = flags.tls_max_version.value_or(3) == 3;
     if (!tls.allows_tls_1_2 && !tls.allows_tls_1_3)
-        return invalid_setting("tls-min-version: is above tls-max-version");
+        return invalid_input("tls-min-version: is above tls-max-version");
     if (!tls.allows_tls_1_2 && !tls.cipher_suites.empty())
-        return invalid_setting("cipher-suites: applies to TLS 1.2 only, which tls-min-version excludes");
+        return invalid_input("cipher-suites: applies to TLS 1.2 only, which tls-min-version excludes");
     const bool has_certificate = !tls.cert_file.empty() || *flags.auto_tls;
     if (tls.cert_file.empty() != tls.key_file.empty())
-        return invalid_setting("cert-file and key-file go together; name both");
+        return invalid_input("cert-file and key-file go together; name both");
     if (is_used && !has_certificate)
-        return invalid_setting("listen-client-urls: https needs a cert-file and a key-file");
+        return invalid_input("listen-client-urls: https needs a cert-file and a key-file");
     if (!is_used && (has_certificate || !tls.trusted_ca_file.empty()))
-        return invalid_setting(
+        return invalid_input(
             "there are settings for TLS, and no URL of listen-client-urls begins with https://");
     if (!is_used && (!tls.cipher_suites.empty() || !tls.allows_tls_1_2 || !tls.allows_tls_1_3))
         log_warn("cipher-suites and TLS versions have no effect without an https:// URL");
     if ((tls.names_users || !tls.client_crl_file.empty()) && tls.trusted_ca_file.empty())
-        return invalid_setting("client-cert-auth and client-crl-file need a trusted-ca-file");
+        return invalid_input("client-cert-auth and client-crl-file need a trusted-ca-file");
     if (!tls.allowed_hosts.empty() && tls.trusted_ca_file.empty())
-        return invalid_setting("client-cert-allowed-hostname: needs a trusted-ca-file");
+        return invalid_input("client-cert-allowed-hostname: needs a trusted-ca-file");
     return tls;
 }
 
@@ -223,19 +220,19 @@ Result<Options> check_options(const Flags& flags) {
         options.gateway_key = options.root_key = "";
     }
     if (options.endpoints.empty())
-        return invalid_setting("kvbus-endpoints: is empty; name a member, or remove it");
+        return invalid_input("kvbus-endpoints: is empty; name a member, or remove it");
     auto tls = tls_from(flags, options.has_tls());
     if (!tls) return tls.error();
     options.tls = std::move(*tls);
     for (const std::string& endpoint : options.endpoints)
         if (!follows_etcd(options.form) && !wire::tcp_url_of(endpoint))
-            return invalid_setting("kvbus-endpoints: \"" + endpoint +
-                                   "\" is no URL such as tcp://127.0.0.1:4370");
+            return invalid_input("kvbus-endpoints: \"" + endpoint +
+                                 "\" is no URL such as tcp://127.0.0.1:4370");
     if (!options.tls.trusted_ca_file.empty() && std::ranges::none_of(options.listen, &EtcdUrl::has_tls))
-        return invalid_setting(
+        return invalid_input(
             "trusted-ca-file: checks no client, since no URL of listen-client-urls begins with https://");
     if (!options.root_key.empty() && options.gateway_key.empty())
-        return invalid_setting("root-key: needs a gateway-key beside it");
+        return invalid_input("root-key: needs a gateway-key beside it");
     return options;
 }
 

@@ -2,25 +2,22 @@
 
 #include <filesystem>
 
+#include "base/invalid_input.h"
 #include "client/key_files.h"
 #include "config/credential.h"
 
 namespace kvbus::kvd {
 namespace {
 
-Error wrong_keys(const std::string& message) {
-    return {Code::invalid_argument, message};
-}
-
 Result<wire::KeyFile> read_node_keys(const std::string& path, const std::string& name) {
     auto file = client::read_key_file(path);
     if (!file) return file;
     if (!file->is_of_node())
-        return wrong_keys("key file " + path + ": it is that of user " + file->name +
-                          "; a member needs its kvd.key, from 'kvctl keys create' or 'kvctl keys add'");
+        return invalid_input("key file " + path + ": it is that of user " + file->name +
+                             "; a member needs its kvd.key, from 'kvctl keys create' or 'kvctl keys add'");
     if (file->name != name)
-        return wrong_keys("key file " + path + ": it is that of member " + file->name +
-                          ", and this member is " + name + " (--name); each member needs its own");
+        return invalid_input("key file " + path + ": it is that of member " + file->name +
+                             ", and this member is " + name + " (--name); each member needs its own");
     return file;
 }
 
@@ -41,21 +38,21 @@ Result<void> check_keys(const Flags& flags, Config& config) {
         return {};
     }
     if (config.listen_plain)
-        return wrong_keys(
+        return invalid_input(
             "--listen-plain: is for a member with keys, and there are none; put its kvd.key beside the "
             "file of --config, or name it with --keys");
     const std::string open_port = open_port_of(config);
     if (!config.requires_keys || open_port.empty()) return {};
-    return wrong_keys(open_port +
-                      " is open to the network, and there are no keys: make some with 'kvctl keys "
-                      "create', and put this member's kvd.key beside the file of --config");
+    return invalid_input(open_port +
+                         " is open to the network, and there are no keys: make some with 'kvctl keys "
+                         "create', and put this member's kvd.key beside the file of --config");
 }
 
 Result<void> check_socket_dir(const Flags& flags, Config& config) {
     if (flags.socket_dir.empty()) return {};
     if (!flags.keys.empty() || !flags.listen_plain.empty() || !flags.advertise_client.empty() ||
         flags.listen_client != Flags{}.listen_client || flags.listen_peer != Flags{}.listen_peer)
-        return wrong_keys(
+        return invalid_input(
             "--socket-dir: a member of kvbus-etcd has no ports and no key file of its own; leave out keys, "
             "listen-client, advertise-client, listen-peer and listen-plain");
     using std::filesystem::perms;
@@ -71,10 +68,10 @@ Result<void> check_socket_dir(const Flags& flags, Config& config) {
     }
     if (!flags.socket_dir.starts_with('/') ||
         flags.socket_dir.size() > wire::SocketDirectory::path_bytes_max || !is_directory(status) || is_shared)
-        return wrong_keys("--socket-dir: '" + flags.socket_dir +
-                          "' is not a directory with mode 700 and an absolute "
-                          "path of at most " +
-                          std::to_string(wire::SocketDirectory::path_bytes_max) + " bytes");
+        return invalid_input("--socket-dir: '" + flags.socket_dir +
+                             "' is not a directory with mode 700 and an absolute "
+                             "path of at most " +
+                             std::to_string(wire::SocketDirectory::path_bytes_max) + " bytes");
     config.sockets = {flags.socket_dir};
     return {};
 }

@@ -7,6 +7,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/invalid_input.h"
 #include "base/saved_text.h"
 #include "base/version.h"
 #include "config/go_duration.h"
@@ -22,10 +23,6 @@ struct Flags {
     grpc::TlsFiles tls;
     bool is_dry_run = false, cuts_over = false, opens_without_etcd = false, allows_fewer_voters = false;
 };
-
-Error invalid_flag(const std::string& message) {
-    return {Code::invalid_argument, message};
-}
 
 void declare_flags(CLI::App& app, Flags& flags) {
     app.footer(
@@ -90,9 +87,9 @@ Result<std::string> first_line_of(const std::string& path) {
     std::ifstream file(path, std::ios::binary);
     std::ostringstream bytes;
     if (!(bytes << file.rdbuf()))
-        return invalid_flag("--password-file: " + path + " is empty or cannot be read");
+        return invalid_input("--password-file: " + path + " is empty or cannot be read");
     const Result<std::string> text = decode_saved_text(bytes.str());
-    if (!text) return invalid_flag("--password-file: " + path + ": " + text.error().message);
+    if (!text) return invalid_input("--password-file: " + path + ": " + text.error().message);
     return text->substr(0, text->find_first_of("\r\n"));
 }
 
@@ -106,19 +103,19 @@ Result<void> read_user(const Flags& flags, Options& options) {
         options.user.resize(colon);
         options.password = flags.user.substr(colon + 1);
     } else if (!flags.user.empty()) {
-        return invalid_flag("--user: needs --password-file, or the form NAME:PASSWORD");
+        return invalid_input("--user: needs --password-file, or the form NAME:PASSWORD");
     }
     return {};
 }
 
 Result<ClientOptions> target_of(const Flags& flags) {
     ClientOptions target{.timeout = std::chrono::seconds{30}, .keys = flags.keys};
-    if (flags.to.empty() && flags.keys.empty()) return invalid_flag("--to is required");
+    if (flags.to.empty() && flags.keys.empty()) return invalid_input("--to is required");
     if (!flags.to.empty() && flags.to.find("://") == std::string::npos) {
         std::error_code error;
         const wire::SocketDirectory sockets{std::filesystem::absolute(flags.to, error) / "kvbus.run"};
         if (!std::filesystem::exists(sockets.path + "/" + std::string(wire::root_socket), error))
-            return invalid_flag(
+            return invalid_input(
                 "--to: " + flags.to +
                 (error ? " cannot be read; run this command as its owner or as root"
                        : " is neither the data directory of a running kvbus-etcd, nor an endpoint such as "
@@ -151,12 +148,12 @@ Result<Options> options_of(const Flags& flags) {
     if (flags.is_dry_run) options.mode = Mode::dry_run;
     if (flags.opens_without_etcd) options.mode = Mode::open_without_etcd;
     if (options.mode == Mode::follow && !flags.stop_command.empty())
-        return invalid_flag("--stop-etcd needs --cutover");
+        return invalid_input("--stop-etcd needs --cutover");
     const std::optional<Duration> timeout = parse_go_duration(flags.timeout);
     if (!timeout || *timeout <= Duration{} || *timeout > std::chrono::hours{24 * 365})
-        return invalid_flag("--timeout: is a time such as 30s or 5m, not " + flags.timeout);
+        return invalid_input("--timeout: is a time such as 30s or 5m, not " + flags.timeout);
     options.timeout = *timeout;
-    if (flags.from.empty()) return invalid_flag("--from is required");
+    if (flags.from.empty()) return invalid_input("--from is required");
     Result<std::vector<EtcdUrl>> from = etcd_urls_of(flags);
     if (!from) return from.error();
     options.from = std::move(*from);
@@ -187,7 +184,7 @@ Result<Options> parse_options(const std::vector<std::string>& words) {
     } catch (const CLI::CallForVersion& version) {
         return Options{.text_to_print = version.what() + std::string("\n")};
     } catch (const CLI::ParseError& error) {
-        return invalid_flag(error.what());
+        return invalid_input(error.what());
     }
     return options_of(flags);
 }

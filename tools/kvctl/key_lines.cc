@@ -10,6 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/invalid_input.h"
 #include "kvctl/json_object.h"
 #include "kvctl/parse_text.h"
 #include "wire/limits.h"
@@ -19,10 +20,6 @@ namespace {
 
 using Json = nlohmann::json;
 
-Error wrong(std::string message) {
-    return {Code::invalid_argument, std::move(message)};
-}
-
 // Of "[…] parse error at line 1, column 9: syntax error while parsing value - unexpected end of input; last
 // read: …" the place and the reason. What was read last may be any bytes.
 Error not_json(const Json::parse_error& error) {
@@ -31,7 +28,7 @@ Error not_json(const Json::parse_error& error) {
     if (const auto dash = reason.find(" - "); dash != std::string::npos) reason = reason.substr(dash + 3);
     if (reason.find("an empty input") != std::string::npos) reason = "unexpected end of input";
     if (reason.find("UTF-8") != std::string::npos) reason += "; save the file as UTF-8";
-    return wrong("it is no JSON: at byte " + std::to_string(error.byte) + ": " + reason);
+    return invalid_input("it is no JSON: at byte " + std::to_string(error.byte) + ": " + reason);
 }
 
 // A name that is there twice leaves open which of the two counts.
@@ -44,14 +41,14 @@ Result<Json> read_object(std::string_view line) {
     };
     try {
         Json object = Json::parse(line, see);
-        if (!object.is_object()) return wrong("it is no JSON object: it does not stand in { }");
+        if (!object.is_object()) return invalid_input("it is no JSON object: it does not stand in { }");
         if (names.size() == object.size()) return object;
         std::ranges::sort(names);
-        return wrong(go_quoted(*std::ranges::adjacent_find(names)) + " is there twice");
+        return invalid_input(go_quoted(*std::ranges::adjacent_find(names)) + " is there twice");
     } catch (const Json::parse_error& error) {
         return not_json(error);
     } catch (const Json::out_of_range&) {
-        return wrong("it has a number that is too large");
+        return invalid_input("it has a number that is too large");
     }
 }
 
@@ -66,14 +63,14 @@ Result<std::string> bytes_of(const Json& object, const std::string& name) {
     const auto encoded = find_field(object, name);
     const auto text = find_field(object, name + "_text");
     if (encoded == object.end() && text == object.end())
-        return wrong("it has no \"" + name + "\" (base64) or \"" + name + "_text\"");
+        return invalid_input("it has no \"" + name + "\" (base64) or \"" + name + "_text\"");
     if (encoded != object.end() && text != object.end())
-        return wrong("it has both \"" + name + "\" and \"" + name + "_text\"; leave one out");
+        return invalid_input("it has both \"" + name + "\" and \"" + name + "_text\"; leave one out");
     const Json& field = encoded == object.end() ? *text : *encoded;
-    if (!field.is_string()) return wrong("its " + name + " is no JSON string");
+    if (!field.is_string()) return invalid_input("its " + name + " is no JSON string");
     if (encoded == object.end()) return field.get<std::string>();
     auto bytes = parse_base64(field.get_ref<const std::string&>());
-    if (!bytes) return wrong("\"" + name + "\" is not base64; text goes under \"" + name + "_text\"");
+    if (!bytes) return invalid_input("\"" + name + "\" is not base64; text goes under \"" + name + "_text\"");
     return std::move(*bytes);
 }
 
@@ -126,7 +123,7 @@ Result<std::uint64_t> number_of(const Json& object, const std::string& name, std
         if (real >= 0 && real < 0x1p64 && real == std::floor(real)) number = static_cast<std::uint64_t>(real);
     }
     if (number && *number <= max) return *number;
-    return wrong(go_quoted(name) + " is no whole number from 0 to " + std::to_string(max));
+    return invalid_input(go_quoted(name) + " is no whole number from 0 to " + std::to_string(max));
 }
 
 }  // namespace
@@ -150,13 +147,14 @@ Result<ImportedKey> parse_key_line(std::string_view line) {
     translate_from_consul(*fields);
     std::vector<std::string> unknown = unknown_fields(*fields);
     if (const auto expiry = std::ranges::find_if(unknown, is_about_expiry); expiry != unknown.end())
-        return wrong(go_quoted(*expiry) +
-                     R"( is no known field, and the key would never expire; a time to live is "ttl_ms")");
+        return invalid_input(
+            go_quoted(*expiry) +
+            R"( is no known field, and the key would never expire; a time to live is "ttl_ms")");
     auto key = bytes_of(*fields, "key");
     if (!key.ok()) return key.error();
     const bool is_empty = has_empty_value(*fields);
     if (fields->value("type", Json()) == "DELETE")
-        return wrong("it tells of a removal, and import only puts keys; leave such lines out");
+        return invalid_input("it tells of a removal, and import only puts keys; leave such lines out");
     auto value = is_empty ? Result<std::string>(std::string()) : bytes_of(*fields, "value");
     if (!value.ok()) return value.error();
     const auto lease = number_of(*fields, "lease", UINT64_MAX);
@@ -165,14 +163,14 @@ Result<ImportedKey> parse_key_line(std::string_view line) {
     for (const auto* number : {&lease, &ttl, &lease_ttl})
         if (!number->ok()) return number->error();
     if (key->empty() || key->size() > wire::limits::key_bytes_max)
-        return wrong("its key has " + std::to_string(key->size()) + " bytes; it takes 1 to " +
-                     std::to_string(wire::limits::key_bytes_max));
+        return invalid_input("its key has " + std::to_string(key->size()) + " bytes; it takes 1 to " +
+                             std::to_string(wire::limits::key_bytes_max));
     if (value->size() > wire::limits::value_bytes_max)
-        return wrong("its value has " + std::to_string(value->size()) + " bytes; it takes at most " +
-                     std::to_string(wire::limits::value_bytes_max));
-    if (*lease != 0 && *ttl != 0) return wrong(R"(it has both "lease" and "ttl_ms"; leave one out)");
+        return invalid_input("its value has " + std::to_string(value->size()) + " bytes; it takes at most " +
+                             std::to_string(wire::limits::value_bytes_max));
+    if (*lease != 0 && *ttl != 0) return invalid_input(R"(it has both "lease" and "ttl_ms"; leave one out)");
     if (*lease == 0 && *lease_ttl != 0)
-        return wrong(R"(it has "lease_ttl_ms" and no "lease"; a key's own time is "ttl_ms")");
+        return invalid_input(R"(it has "lease_ttl_ms" and no "lease"; a key's own time is "ttl_ms")");
     const bool has_base64 = fields->contains("key") || (fields->contains("value") && !value->empty());
     return ImportedKey{
         .key = std::move(*key),

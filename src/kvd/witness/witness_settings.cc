@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/invalid_input.h"
 #include "raft/membership.h"
 #include "storage/restore.h"
 
@@ -10,10 +11,6 @@ namespace kvbus::kvd {
 namespace {
 
 constexpr std::size_t founders_with_witness_min = 3;
-
-Error invalid(std::string message) {
-    return {Code::invalid_argument, std::move(message)};
-}
 
 }  // namespace
 
@@ -25,17 +22,17 @@ Result<std::string> founding_witness_in(const Flags& flags, const Config& config
     // gone.
     if (flags.form == MemberForm::kvbus_etcd && config.members.size() == 1) return std::string();
     if (std::ranges::count(config.members, name, &Member::name) == 0)
-        return invalid("--initial-witness: '" + name + "' is not a name in --initial-cluster");
+        return invalid_input("--initial-witness: '" + name + "' is not a name in --initial-cluster");
     if (config.members.size() < founders_with_witness_min)
-        return invalid("--initial-witness: a witness needs two other members in --initial-cluster");
+        return invalid_input("--initial-witness: a witness needs two other members in --initial-cluster");
     return name;
 }
 
 Result<void> check_witness(Config& config) {
     if ((config.is_witness || config.founding_witness) && config.held_level &&
         config.held_level < machine::level_witness)
-        return invalid("--hold-level: a witness needs level " + std::to_string(machine::level_witness.value) +
-                       "; remove this setting");
+        return invalid_input("--hold-level: a witness needs level " +
+                             std::to_string(machine::level_witness.value) + "; remove this setting");
     if (!config.is_witness) return {};
     config.archive_dir.clear();
     config.disk_history.mode = DiskHistorySettings::Mode::off;
@@ -44,10 +41,11 @@ Result<void> check_witness(Config& config) {
 
 Result<void> check_no_backup_at_witness(const Config& config) {
     if (!config.is_witness || !storage::is_restored(config.data_dir)) return {};
-    return invalid("a witness holds no data, but " + config.directory_to_delete() +
-                   " has a restored backup. Start the witness with an empty data directory, and let it join "
-                   "the restored members, with " +
-                   (follows_etcd(config.form) ? "--initial-cluster-state existing" : "--join"));
+    return invalid_input(
+        "a witness holds no data, but " + config.directory_to_delete() +
+        " has a restored backup. Start the witness with an empty data directory, and let it join "
+        "the restored members, with " +
+        (follows_etcd(config.form) ? "--initial-cluster-state existing" : "--join"));
 }
 
 bool belongs_to_witness(const storage::LogStore::Opened& opened) {
@@ -60,16 +58,18 @@ Result<void> check_role_of_directory(const Config& config, const storage::LogSto
     if (belongs_to_witness(opened))
         return config.is_witness
                    ? Result<void>{}
-                   : invalid("member " + config.name + " is a witness; start it with --witness");
+                   : invalid_input("member " + config.name + " is a witness; start it with --witness");
     if (!config.is_witness) return {};
     if (stored.last || stored.snapshot)
-        return invalid("--witness: " + config.directory_to_delete() +
-                       " is the directory of a member with data. Remove this setting; or remove the member "
-                       "from its cluster, and add "
-                       "it again with an empty directory");
+        return invalid_input(
+            "--witness: " + config.directory_to_delete() +
+            " is the directory of a member with data. Remove this setting; or remove the member "
+            "from its cluster, and add "
+            "it again with an empty directory");
     if (!config.join.empty()) return {};
-    return invalid("--witness: a new witness joins a running cluster, or founds one with --initial-witness " +
-                   config.name + " on all members");
+    return invalid_input(
+        "--witness: a new witness joins a running cluster, or founds one with --initial-witness " +
+        config.name + " on all members");
 }
 
 }  // namespace kvbus::kvd

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/invalid_input.h"
 #include "base/nearest_name.h"
 #include "config/config_file.h"
 #include "config/etcd_urls.h"
@@ -16,16 +17,12 @@ namespace {
 
 constexpr std::string_view variable_prefix = "ETCD_";
 
-Error bad_usage(const std::string& message) {
-    return {Code::invalid_argument, message};
-}
-
 Error stray_word(const std::string& word) {
     if (word == "gateway" || word == "grpc-proxy")
-        return bad_usage("there is no command '" + word + "'; etcd's own works in front of kvbus");
+        return invalid_input("there is no command '" + word + "'; etcd's own works in front of kvbus");
     const bool is_boolean = parse_value(Type::boolean, word).ok();
-    return bad_usage("'" + word + "' is not a flag" +
-                     (is_boolean ? "; a switch takes its value after an equals sign" : ""));
+    return invalid_input("'" + word + "' is not a flag" +
+                         (is_boolean ? "; a switch takes its value after an equals sign" : ""));
 }
 
 struct Variable {
@@ -59,8 +56,8 @@ Result<void> note_unknown(EtcdSettings& settings, const Variable& variable) {
     const auto meant = nearest_name(name, flag_names());
     const std::string message = variable.name + " is not a setting of etcd";
     if (meant && find_flag(*meant)->group->is_protective && !meant->starts_with(name))
-        return bad_usage(message + "; correct it to the variable of --" + std::string(*meant) +
-                         ", or unset it");
+        return invalid_input(message + "; correct it to the variable of --" + std::string(*meant) +
+                             ", or unset it");
     settings.warnings.push_back(message + ", and is ignored");
     return {};
 }
@@ -70,17 +67,17 @@ Result<void> add_variable(EtcdSettings& settings, const Variable& variable, bool
     const auto flag = find_flag(flag_name_of(variable));
     if (!flag || flag->group->is_kvbus_only) return note_unknown(settings, variable);
     if (variable.value.find(" #") != std::string::npos || variable.value.find("\t#") != std::string::npos)
-        return bad_usage(variable.name + ": a comment has become part of the value '" + variable.value +
-                         "'; move the comment to its own line");
+        return invalid_input(variable.name + ": a comment has become part of the value '" + variable.value +
+                             "'; move the comment to its own line");
     if (variable.value.find_first_of("\"\r\n") != std::string::npos && flag->group->effect != Effect::none)
-        return bad_usage(variable.name +
-                         ": the value has a stray quote or line end; check the quotes of its line");
+        return invalid_input(variable.name +
+                             ": the value has a stray quote or line end; check the quotes of its line");
     const auto given = settings.by_flag.find(flag->name);
     if (given == settings.by_flag.end()) return settings.set(*flag, variable.value, variable.name);
     const auto value = parse_value(flag->type, variable.value);
     if (may_be_shadowed || (value && value->text == given->second.value.text)) return {};
-    return bad_usage(variable.name + " and " + given->second.origin +
-                     " give different values; remove one of them");
+    return invalid_input(variable.name + " and " + given->second.origin +
+                         " give different values; remove one of them");
 }
 
 // As in etcd, a file replaces all else.
@@ -123,7 +120,7 @@ Result<void> check_refusals(const EtcdSettings& settings) {
 
 Result<void> EtcdSettings::set(const Flag& flag, std::string_view value, const std::string& origin) {
     Result<Value> canonical = parse_value(flag.type, trimmed(value));
-    if (!canonical) return bad_usage(origin + ": " + canonical.error().message);
+    if (!canonical) return invalid_input(origin + ": " + canonical.error().message);
     by_flag.erase(std::string(flag.name));
     // An empty auth-token switches tokens off. Any other empty value means the default.
     if (!canonical->text.empty() || flag.name == "auth-token")
@@ -164,8 +161,8 @@ std::string_view EtcdSettings::first_given(std::initializer_list<std::string_vie
 
 Error EtcdSettings::error(std::string_view flag, const std::string& message) const {
     const auto found = by_flag.find(flag);
-    return bad_usage((found == by_flag.end() ? "--" + std::string(flag) : found->second.origin) + ": " +
-                     message);
+    return invalid_input((found == by_flag.end() ? "--" + std::string(flag) : found->second.origin) + ": " +
+                         message);
 }
 
 // Go's rules: one or two dashes, a switch takes no separate word, and the last value counts.
@@ -182,14 +179,14 @@ Result<EtcdSettings> parse_command_line(const std::vector<std::string>& words) {
             continue;
         }
         const auto flag = find_flag(name);
-        if (!flag) return bad_usage("unknown flag --" + name + suggestion(name, flag_names()));
+        if (!flag) return invalid_input("unknown flag --" + name + suggestion(name, flag_names()));
         std::string_view value = "true";
         if (equals != dashless.npos) {
             value = dashless.substr(equals + 1);
         } else if (flag->type != Type::boolean) {
             // An unset shell variable would otherwise make the next flag this one's value.
             if (++word == words.end() || word->starts_with("--"))
-                return bad_usage("--" + name + " needs a value");
+                return invalid_input("--" + name + " needs a value");
             value = *word;
         }
         if (const Result<void> taken = settings.set(*flag, value, "--" + name); !taken) return taken.error();

@@ -11,6 +11,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "base/invalid_input.h"
 #include "base/saved_text.h"
 #include "base/write_and_sync.h"
 #include "kvctl/auth/credentials.h"
@@ -28,16 +29,14 @@ std::filesystem::path contexts_path() {
     return key.empty() ? "" : std::filesystem::path(key).replace_filename("contexts.json");
 }
 
-Error bad_contexts(const std::string& why) {
-    return {Code::invalid_argument, why};
-}
-
 Result<Context> context_in(const std::string& name, const nlohmann::json& object) {
     Context context;
     const std::map<std::string, std::string*> fields{
         {"endpoints", &context.endpoints}, {"keys", &context.keys}, {"user", &context.user},
         {"cacert", &context.cacert},       {"cert", &context.cert}, {"key", &context.key}};
-    const auto bad = [&](const std::string& why) { return bad_contexts("context " + go_quoted(name) + why); };
+    const auto bad = [&](const std::string& why) {
+        return invalid_input("context " + go_quoted(name) + why);
+    };
     if (!object.is_object()) return bad(" must be an object");
     for (const auto& [field, value] : object.items()) {
         if (field == skips_verification_field) {
@@ -61,11 +60,11 @@ Result<nlohmann::json> json_without_repeats(const std::string& text) {
     try {
         nlohmann::json parsed = nlohmann::json::parse(text, nullptr, true, true);
         if (const auto repeated = outline_of(text).repeated)
-            return bad_contexts(go_quoted(*repeated) + " stands twice");
+            return invalid_input(go_quoted(*repeated) + " stands twice");
         return parsed;
     } catch (const nlohmann::json::exception& error) {
         const std::string_view why = error.what();
-        return bad_contexts(printable(why.substr(why.find(' ') + 1)));
+        return invalid_input(printable(why.substr(why.find(' ') + 1)));
     }
 }
 
@@ -76,17 +75,17 @@ Result<Context> Contexts::find(const std::string& name) const {
     std::string names;
     for (const auto& [known, context] : named)
         names += (names.empty() ? "; there are " : ", ") + printable(known);
-    return bad_contexts("there is no context " + go_quoted(name) +
-                        (names.empty() ? "; 'kvctl context add' makes one" : names));
+    return invalid_input("there is no context " + go_quoted(name) +
+                         (names.empty() ? "; 'kvctl context add' makes one" : names));
 }
 
 Result<Contexts> parse_contexts(std::string_view bytes) {
     const Result<std::string> text = decode_saved_text(bytes);
     if (!text) return text.error();
-    if (text->find('\0') != std::string::npos) return bad_contexts("it has a zero byte, so it is no text");
+    if (text->find('\0') != std::string::npos) return invalid_input("it has a zero byte, so it is no text");
     const Result<nlohmann::json> file = json_without_repeats(*text);
     if (!file) return file.error();
-    if (!file->is_object()) return bad_contexts("it must be one JSON object");
+    if (!file->is_object()) return invalid_input("it must be one JSON object");
     Contexts contexts;
     for (const auto& [field, value] : file->items()) {
         if (field == "current" && value.is_string()) {
@@ -94,8 +93,8 @@ Result<Contexts> parse_contexts(std::string_view bytes) {
             continue;
         }
         if (field != "contexts" || !value.is_object())
-            return bad_contexts("it takes the string current and the object contexts, and not " +
-                                go_quoted(field));
+            return invalid_input("it takes the string current and the object contexts, and not " +
+                                 go_quoted(field));
         for (const auto& [name, object] : value.items()) {
             const Result<Context> context = context_in(name, object);
             if (!context) return context.error();
@@ -128,7 +127,7 @@ Result<Contexts> read_contexts() {
     if (!bytes) return bytes.error();
     Result<Contexts> contexts = parse_contexts(*bytes);
     if (!contexts)
-        return bad_contexts(path + ": " + contexts.error().message + "; correct the file, or delete it");
+        return invalid_input(path + ": " + contexts.error().message + "; correct the file, or delete it");
     return contexts;
 }
 
