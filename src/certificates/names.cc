@@ -7,6 +7,8 @@
 #include <arpa/inet.h>
 #include <openssl/x509v3.h>
 
+#include "base/text.h"
+
 namespace kvbus::certificates {
 namespace {
 
@@ -47,12 +49,6 @@ std::string address_bytes(const std::string& text) {
     const bool is_address =
         text.find_first_of(".:") != text.npos && inet_pton(AF_INET6, ipv6.c_str(), bytes.data()) == 1;
     return is_address ? bytes : "";
-}
-
-std::string lower_case(std::string_view text) {
-    std::string lower(text);
-    std::ranges::transform(lower, lower.begin(), [](unsigned char letter) { return std::tolower(letter); });
-    return lower;
 }
 
 // Go also allows underscores.

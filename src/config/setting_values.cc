@@ -4,6 +4,7 @@
 #include <cmath>
 #include <cstdint>
 
+#include "base/text.h"
 #include "config/go_duration.h"
 
 namespace kvbus {
@@ -62,8 +63,7 @@ Result<bool> parse_switch(const std::string& text) {
 }
 
 Result<std::uint64_t> parse_number(const std::string& text) {
-    const auto number = leading_number<std::uint64_t>(text);
-    if (number && number->second.empty()) return number->first;
+    if (const auto number = parse_whole<std::uint64_t>(text)) return *number;
     return Error{Code::invalid_argument};
 }
 

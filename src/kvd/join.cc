@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "base/text.h"
 #include "bus/local/tunnel_route.h"
 #include "client/extensions.h"
 #include "kvd/peers/peer_port_client.h"
@@ -39,13 +40,6 @@ Duration glance(const Config& config) {
     return std::max<Duration>(300ms, 5 * config.heartbeat_interval);
 }
 
-std::string urls_of(const Config& config) {
-    std::string urls;
-    for (const auto& url : config.join)
-        urls += (urls.empty() ? "" : ",") + url;
-    return urls;
-}
-
 Error cannot_join(const Config& config, const Error& why) {
     if (follows_etcd(config.form))
         return {why.code,
@@ -53,7 +47,7 @@ Error cannot_join(const Config& config, const Error& why) {
                     (why.code != Code::connection && why.message.find(wire::ipc_scheme) == std::string::npos
                          ? why.message
                          : "none answers at its peer URL; start them, and check the peer certificates")};
-    return {why.code, "--join " + urls_of(config) + ": " + why.message};
+    return {why.code, "--join " + joined_by(config.join, ",") + ": " + why.message};
 }
 
 std::unique_ptr<Client> client_of(const Config& config, Duration wait) {
@@ -159,7 +153,7 @@ Result<client::Roster> await_announcement(const Config& config, Client& client) 
 }  // namespace
 
 Result<wire::Identity> newcomer(const Config& config) {
-    log_info("member " + config.name + " asks " + urls_of(config) + " to join");
+    log_info("member " + config.name + " asks " + joined_by(config.join, ",") + " to join");
     const std::unique_ptr<Client> owned = client_of(config, first_answer(config));
     Client& client = *owned;
     auto members = follows_etcd(config.form) ? await_announcement(config, client) : client::roster(client);

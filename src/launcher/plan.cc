@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text.h"
 #include "config/go_duration.h"
 #include "config/setting_values.h"
 #include "launcher/peers/peer_plan.h"
@@ -237,9 +238,7 @@ class Planner {
     }
 
     Result<void> add_logging() {
-        std::string level = settings_.text("log-level", "info");
-        std::ranges::transform(level, level.begin(),
-                               [](unsigned char letter) { return std::tolower(letter); });
+        std::string level = lower_case(settings_.text("log-level", "info"));
         if (level == "panic" || level == "dpanic" || level == "fatal") level = "error";
         set(flags_.log_level, level);
         if (flags_.log_level.is_malformed())

@@ -4,6 +4,7 @@
 #include <cctype>
 #include <charconv>
 
+#include "base/text.h"
 #include "wire/limits.h"
 
 namespace kvbus::wire {
@@ -24,10 +25,8 @@ bool is_ipv6(std::string_view host) {
 }
 
 std::optional<std::uint16_t> parse_port(std::string_view digits) {
-    std::uint16_t port = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-    if (error != std::errc{} || end != digits.data() + digits.size() || port == 0) return std::nullopt;
-    return port;
+    const auto port = parse_whole<std::uint16_t>(digits);
+    return port == 0 ? std::nullopt : port;
 }
 
 }  // namespace

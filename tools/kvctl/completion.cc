@@ -6,6 +6,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/text.h"
 #include "kvctl/add_command.h"
 
 namespace kvbus::kvctl {
@@ -50,10 +51,7 @@ void collect(const CLI::App& app, const std::string& path, const std::vector<Com
 }
 
 std::string words(const std::vector<Completed>& items) {
-    std::string text;
-    for (const Completed& item : items)
-        text += (text.empty() ? "" : " ") + item.word;
-    return text;
+    return joined_by(items, " ", [](const Completed& item) { return item.word; });
 }
 
 // " get" | "lease grant": each command behind the ones before it.

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.h"
 #include "kvctl/flags.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/requests.h"
@@ -8,16 +9,8 @@
 namespace kvbus::kvctl {
 namespace {
 
-// As etcdctl, which takes them in any case.
-std::string upper(std::string_view text) {
-    std::string result(text);
-    std::ranges::transform(result, result.begin(),
-                           [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-    return result;
-}
-
 std::optional<SortTarget> parse_sort_target(std::string_view text) {
-    const std::string name = upper(text);
+    const std::string name = upper_case(text);
     if (name == "CREATE") return SortTarget::create_revision;
     if (name == "KEY") return SortTarget::key;
     if (name == "MODIFY") return SortTarget::mod_revision;
@@ -27,7 +20,7 @@ std::optional<SortTarget> parse_sort_target(std::string_view text) {
 }
 
 std::optional<SortOrder> parse_sort_order(std::string_view text) {
-    const std::string name = upper(text);
+    const std::string name = upper_case(text);
     if (name == "ASCEND") return SortOrder::ascend;
     if (name == "DESCEND") return SortOrder::descend;
     return std::nullopt;

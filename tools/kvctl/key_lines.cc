@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/invalid_input.h"
+#include "base/text.h"
 #include "kvctl/json_object.h"
 #include "kvctl/parse_text.h"
 #include "wire/limits.h"
@@ -84,9 +85,8 @@ std::vector<std::string> unknown_fields(const Json& object) {
     return names;
 }
 
-bool is_about_expiry(std::string name) {
-    for (char& letter : name)
-        letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+bool is_about_expiry(std::string_view field) {
+    const std::string name = lower_case(field);
     return name.starts_with("ttl") || name.ends_with("ttl") || name.starts_with("expir") ||
            name.starts_with("lease");
 }

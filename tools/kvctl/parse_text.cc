@@ -5,6 +5,7 @@
 
 #include <sodium.h>
 
+#include "base/text.h"
 #include "kvctl/go_duration.h"
 #include "kvctl/text_forms.h"
 #include "wire/limits.h"
@@ -13,15 +14,6 @@ namespace kvbus::kvctl {
 namespace {
 
 constexpr std::string_view digits = "0123456789";
-
-// from_chars takes a prefix; here the whole text must be the number.
-template <class T>
-std::optional<T> parse_whole(std::string_view text, int base) {
-    T number{};
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
-    if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-    return number;
-}
 
 // How many digits of which base follow a backslash and this letter.
 struct NumberEscape {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/overloaded.h"
+#include "base/text.h"
 
 namespace kvbus::kvctl {
 
@@ -70,10 +71,7 @@ std::vector<std::string> printed_results(const Printer& printer, const Txn& aske
 }
 
 std::string alarm_types(const wire::NodeStatus& node) {
-    std::string types;
-    for (const Alarm& alarm : node.alarms)
-        types += (types.empty() ? "" : ", ") + alarm.type;
-    return types;
+    return joined_by(node.alarms, ", ", [](const Alarm& alarm) { return alarm.type; });
 }
 
 // A member tells its client URL when it starts.

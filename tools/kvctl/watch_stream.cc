@@ -6,6 +6,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "kvctl/contexts/inheritance.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/json_object.h"
@@ -17,10 +18,7 @@ namespace kvbus::kvctl {
 namespace {
 
 std::string quoted_words(const std::vector<std::string>& words) {
-    std::string text;
-    for (const std::string& word : words)
-        text += (text.empty() ? "" : " ") + go_quoted(word);
-    return "[" + text + "]";
+    return "[" + joined_by(words, " ", go_quoted) + "]";
 }
 
 // Bytes that a command can read as a file. They never reach a disk.

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/secrets.h"
+#include "base/text.h"
 #include "machine/auth.h"
 #include "wire/auth.h"
 
@@ -39,8 +40,7 @@ std::vector<std::string_view> parts_of(std::string_view text) {
 
 // Returns 0 if the text is not a number.
 std::uint32_t number_in(std::string_view text) {
-    std::uint32_t number = 0;
-    return std::from_chars(text.begin(), text.end(), number).ptr == text.end() ? number : 0;
+    return parse_whole<std::uint32_t>(text).value_or(0);
 }
 
 std::optional<PasswordHash> parse_bcrypt(std::string_view cost, std::string_view digits) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/text.h"
+
 namespace kvbus::etcd {
 
 namespace {
@@ -13,11 +15,10 @@ std::optional<std::chrono::nanoseconds> parse_grpc_timeout(std::string_view text
     constexpr std::string_view letters = "HMSmun";
     constexpr std::chrono::nanoseconds units[] = {1h, 1min, 1s, 1ms, 1us, 1ns}, longest = 24h * 3650;
     if (text.size() < 2 || letters.find(text.back()) == letters.npos) return std::nullopt;
-    std::uint32_t count = 0;
-    const auto [end, error] = std::from_chars(text.data(), &text.back(), count);
-    if (error != std::errc{} || end != &text.back()) return std::nullopt;
+    const auto count = parse_whole<std::uint32_t>(text.substr(0, text.size() - 1));
+    if (!count) return std::nullopt;
     const std::chrono::nanoseconds unit = units[letters.find(text.back())];
-    return unit * std::min<std::int64_t>(count, longest / unit);
+    return unit * std::min<std::int64_t>(*count, longest / unit);
 }
 
 }  // namespace

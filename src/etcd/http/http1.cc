@@ -9,6 +9,7 @@
 #include <boost/beast/http/buffer_body.hpp>
 #include <boost/beast/http/parser.hpp>
 
+#include "base/text.h"
 #include "etcd/http/byte_queue.h"
 #include "etcd/http/http.h"
 #include "etcd/http/response_queue.h"
@@ -22,13 +23,6 @@ namespace beast = boost::beast::http;
 constexpr std::size_t head_bytes_max = 16 << 10;
 constexpr std::size_t read_ahead_max = 64 << 10;
 constexpr std::string_view line_end = "\r\n";
-
-std::string lower_case(std::string_view text) {
-    std::string lower(text);
-    for (char& letter : lower)
-        letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
-    return lower;
-}
 
 std::string_view view_of(boost::beast::string_view text) {
     return {text.data(), text.size()};

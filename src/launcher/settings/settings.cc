@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/invalid_input.h"
 #include "base/nearest_name.h"
+#include "base/text.h"
 #include "config/config_file.h"
 #include "config/etcd_urls.h"
 #include "config/setting_values.h"
@@ -44,9 +45,8 @@ std::optional<Variable> etcd_variable_in(std::string_view entry) {
 }
 
 std::string flag_name_of(const Variable& variable) {
-    std::string name = variable.name.substr(variable_prefix.size());
-    std::ranges::transform(name, name.begin(),
-                           [](unsigned char c) { return c == '_' ? '-' : std::tolower(c); });
+    std::string name = lower_case(variable.name.substr(variable_prefix.size()));
+    std::ranges::replace(name, '_', '-');
     return name;
 }
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "base/text.h"
 #include "config/go_duration.h"
 #include "config/setting_values.h"
 
@@ -22,8 +23,7 @@ Value value_of(std::int64_t number) {
 
 // Accepts the spellings of Go and of YAML 1.1.
 Result<Value> canonical_boolean(std::string_view text) {
-    std::string word(text);
-    std::ranges::transform(word, word.begin(), [](unsigned char letter) { return std::tolower(letter); });
+    const std::string word = lower_case(text);
     for (const std::string_view yes : {"true", "t", "1", "yes", "y", "on"})
         if (word == yes) return Value{"true", 1};
     for (const std::string_view no : {"false", "f", "0", "no", "n", "off"})

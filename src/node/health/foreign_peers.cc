@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/text.h"
 #include "wire/addresses/peer_address.h"
 #include "wire/limits.h"
 
@@ -54,10 +55,7 @@ std::string ForeignPeers::names() const {
     for (const Peer& peer : heard_)
         names.push_back(peer.name);
     std::ranges::sort(names);  // Sorting keeps the alarm's message stable.
-    std::string list;
-    for (const std::string& name : names)
-        list.append(list.empty() ? "" : ", ").append(name);
-    return list;
+    return joined_by(names, ", ");
 }
 
 }  // namespace kvbus::node

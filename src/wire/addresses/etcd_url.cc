@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "wire/socket_directory.h"
 
 namespace kvbus {
@@ -33,10 +34,7 @@ std::string text_of(const EtcdUrl& url) {
 }
 
 std::string text_of(std::span<const EtcdUrl> urls) {
-    std::string text;
-    for (const EtcdUrl& url : urls)
-        text.append(text.empty() ? "" : ",").append(text_of(url));
-    return text;
+    return joined_by(urls, ",", [](const EtcdUrl& url) { return text_of(url); });
 }
 
 EtcdUrl reachable(EtcdUrl url) {

@@ -106,13 +106,6 @@ Finish print_listing(const Globals& globals, const Listing& listing) {
     return {exit_ok, listing.simple, {}};
 }
 
-std::string joined_by(const std::vector<std::string>& items, const char* separator) {
-    std::string text;
-    for (const std::string& item : items)
-        text.append(&item == &items.front() ? "" : separator).append(item);
-    return text;
-}
-
 std::string role_text(const Role& role) {
     std::string text = "Role " + printable(role.name) + "\n";
     for (const Access access : {Access::read, Access::write}) {

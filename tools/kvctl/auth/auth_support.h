@@ -39,8 +39,6 @@ struct Listing {
 [[nodiscard]] Listing listing_of(const Header& header, std::vector<std::string> titles);
 [[nodiscard]] Finish print_listing(const Globals& globals, const Listing& listing);
 
-[[nodiscard]] std::string joined_by(const std::vector<std::string>& items, const char* separator);
-
 // The format is that of etcdctl's "role get".
 [[nodiscard]] std::string role_text(const Role& role);
 

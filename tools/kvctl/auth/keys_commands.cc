@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <map>
 
+#include "base/text.h"
 #include "client/key_files.h"
 #include "kvctl/add_command.h"
 #include "kvctl/auth/auth_support.h"

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.h"
 #include "client/extensions.h"
 #include "kvctl/add_command.h"
 #include "kvctl/auth/auth_support.h"
@@ -61,9 +62,7 @@ Finish change_permission(const Globals& globals, const RoleFlags& flags, AuthCha
 }
 
 Finish grant_permission(const Globals& globals, const RoleFlags& flags) {
-    std::string word = flags.access;
-    std::ranges::transform(word, word.begin(),
-                           [](unsigned char letter) { return static_cast<char>(std::tolower(letter)); });
+    const std::string word = lower_case(flags.access);
     for (const Access access : {Access::read, Access::write, Access::read_write})
         if (word == wire::name_of(access))
             return change_permission(globals, flags, AuthChangeKind::grant_permission, access);

@@ -8,6 +8,7 @@
 
 #include <kvbus/password.h>
 
+#include "base/text.h"
 #include "client/extensions.h"
 #include "client/key_files.h"
 #include "kvctl/add_command.h"

@@ -7,8 +7,10 @@
 #include <span>
 #include <sstream>
 
+#include "base/text.h"
 #include "client/key_files.h"
 #include "client/links/etcd_endpoints.h"
+#include "config/setting_values.h"
 #include "kvctl/auth/credentials.h"
 #include "kvctl/contexts/inheritance.h"
 #include "kvctl/etcd_port/etcd_port.h"
@@ -23,12 +25,8 @@ constexpr const char *local_native_address = "127.0.0.1:4370", *local_etcd_addre
 
 std::vector<std::string> split_endpoints(const std::string& list) {
     std::vector<std::string> endpoints;
-    std::istringstream stream(list);
-    for (std::string endpoint; std::getline(stream, endpoint, ',');) {
-        const auto first = endpoint.find_first_not_of(" \t\r\n");
-        if (first != std::string::npos)
-            endpoints.push_back(endpoint.substr(first, endpoint.find_last_not_of(" \t\r\n") - first + 1));
-    }
+    for (const std::string_view endpoint : list_items(list))
+        if (!endpoint.empty()) endpoints.emplace_back(endpoint);
     return endpoints;
 }
 
@@ -312,10 +310,7 @@ bool Selection::is_at_socket() const {
 }
 
 std::string Selection::endpoint_list() const {
-    std::string list;
-    for (const std::string& endpoint : endpoints)
-        list += (list.empty() ? "" : ",") + endpoint;
-    return list;
+    return joined_by(endpoints, ",");
 }
 
 Result<Selection> select_cluster(const SelectionFlags& flags, const Selection* shell) {

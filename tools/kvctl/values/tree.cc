@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.h"
 #include "kvctl/json_object.h"
 
 namespace kvbus::kvctl::values {
 namespace {
 
 // Returns true only if YAML certainly reads the unquoted text as the same string.
-bool is_plain(std::string text) {
+bool is_plain(std::string_view text) {
     const auto is_safe = [](unsigned char c) {
         return c < 0x80 &&
                (std::isalnum(c) != 0 ||
@@ -18,10 +19,8 @@ bool is_plain(std::string text) {
     if (text.empty() || !std::ranges::all_of(text, is_safe)) return false;
     if (std::isalpha(text.front()) == 0 && text.front() != '/') return false;
     if (text.ends_with(' ') || text.ends_with(':') || text.find(": ") != std::string::npos) return false;
-    for (char& c : text)
-        c = static_cast<char>(std::tolower(c));
     constexpr std::string_view words[] = {"true", "false", "null", "yes", "no", "on", "off", "y", "n"};
-    return std::ranges::find(words, text) == std::end(words);
+    return std::ranges::find(words, lower_case(text)) == std::end(words);
 }
 
 std::string yaml_string(const std::string& text) {
