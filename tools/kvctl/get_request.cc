@@ -1,5 +1,3 @@
-#include <algorithm>
-#include <cctype>
 
 #include "base/text.h"
 #include "kvctl/flags.h"
@@ -9,6 +7,7 @@
 namespace kvbus::kvctl {
 namespace {
 
+// As in etcdctl, targets and orders may be in any case.
 std::optional<SortTarget> parse_sort_target(std::string_view text) {
     const std::string name = upper_case(text);
     if (name == "CREATE") return SortTarget::create_revision;
