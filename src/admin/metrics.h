@@ -3,8 +3,6 @@
 
 #include <string>
 
-#include <kvbus/status.h>
-
 #include "wire/node_status.h"
 
 namespace kvbus::admin {

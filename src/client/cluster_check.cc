@@ -1,7 +1,6 @@
 #include "client/cluster_check.h"
 
 #include <algorithm>
-#include <string>
 
 namespace kvbus::client {
 namespace {

@@ -1,6 +1,5 @@
 #include "etcd/ports.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 

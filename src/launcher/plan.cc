@@ -1,7 +1,6 @@
 #include "launcher/plan.h"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
 #include "base/check.h"

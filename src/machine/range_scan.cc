@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "machine/keys.h"
-#include "machine/range_order.h"
 
 namespace kvbus::machine {
 

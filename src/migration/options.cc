@@ -1,6 +1,5 @@
 #include "migration/options.h"
 
-#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <sstream>

@@ -1,7 +1,6 @@
 #include "kvctl/parse_text.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <sodium.h>
 

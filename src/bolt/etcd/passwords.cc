@@ -1,6 +1,5 @@
 #include "bolt/etcd/passwords.h"
 
-#include <charconv>
 #include <vector>
 
 #include "base/secrets.h"

@@ -1,7 +1,6 @@
 #include "etcd/http/http.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/text.h"
 

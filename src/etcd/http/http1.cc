@@ -1,7 +1,6 @@
 // HTTP/1.1 and 1.0 (RFC 9112), one request after the other. Boost.Beast parses the requests.
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <charconv>
 #include <optional>
 #include <utility>

@@ -4,7 +4,6 @@
 // Each request states the whole hold, so another node can take it over. A node of release 0.23 holds nothing.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <string>
 #include <utility>

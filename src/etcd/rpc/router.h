@@ -2,12 +2,10 @@
 #pragma once
 
 #include <memory>
-#include <string>
 
 #include "etcd/gateway.h"
 #include "etcd/http/http.h"
 #include "etcd/rpc/origin.h"
-#include "etcd/rpc/read_window.h"
 
 namespace kvbus::etcd {
 

@@ -3,7 +3,6 @@
 
 #include "base/random.h"
 #include "client/extensions.h"
-#include "config/etcd_urls.h"
 #include "config/setting_values.h"
 #include "etcd/services/services.h"
 #include "wire/addresses/peer_address.h"

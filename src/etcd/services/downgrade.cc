@@ -6,7 +6,6 @@
 #include "client/extensions.h"
 #include "config/setting_values.h"
 #include "etcd/services/services.h"
-#include "etcd/services/translation.h"
 #include "etcd/version.h"
 
 namespace kvbus::etcd {

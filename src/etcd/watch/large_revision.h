@@ -4,7 +4,6 @@
 // Invariant: from has_begun() until its end, the stream carries nothing else.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>

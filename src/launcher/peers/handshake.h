@@ -14,8 +14,6 @@
 #include "base/log.h"
 #include "launcher/peers/peer_stream.h"
 #include "launcher/peers/peer_tls.h"
-#include "net/descriptor.h"
-#include "wire/socket_directory.h"
 
 namespace kvbus::launcher {
 

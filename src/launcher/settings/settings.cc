@@ -1,7 +1,6 @@
 #include "launcher/settings/settings.h"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
 #include "base/check.h"

@@ -1,6 +1,5 @@
 #include "launcher/settings/values.h"
 
-#include <algorithm>
 #include <cctype>
 #include <charconv>
 #include <cstdint>

@@ -1,6 +1,5 @@
 #include "machine/migration/migration.h"
 
-#include <algorithm>
 #include <span>
 #include <string>
 #include <variant>

@@ -1,6 +1,5 @@
 #include "machine/users/restrictions.h"
 
-#include <algorithm>
 #include <vector>
 
 #include "machine/auth.h"

@@ -3,7 +3,6 @@
 // key. Owned by the loop thread.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>

@@ -8,8 +8,6 @@
 // token is valid for token_life after its last use, whichever key sealed it.
 #pragma once
 
-#include <chrono>
-#include <cstdint>
 #include <map>
 #include <set>
 #include <span>

@@ -2,7 +2,6 @@
 // Owned by the loop thread.
 #pragma once
 
-#include <cstddef>
 #include <string>
 #include <vector>
 

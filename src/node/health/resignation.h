@@ -1,8 +1,6 @@
 // Transfers leadership when the process is stopping, or when its disk is slow. Owned by the loop thread.
 #pragma once
 
-#include <optional>
-
 #include "node/health/succession.h"
 #include "node/membership/members.h"
 #include "node/node.h"

@@ -7,7 +7,6 @@
 // Invariant: a block has every change of its positions, except those with an unrecorded prefix.
 #pragma once
 
-#include <chrono>
 #include <deque>
 #include <string>
 #include <vector>

@@ -2,7 +2,6 @@
 // renewal is at risk. It never rises within a term. Owned by the loop thread.
 #pragma once
 
-#include <algorithm>
 #include <variant>
 
 #include "base/time.h"

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "raft/membership.h"
-
 namespace kvbus::node {
 
 void CatchUp::update(Instant now, const raft::Core& core, const raft::Status& status) {

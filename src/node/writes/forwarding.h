@@ -19,7 +19,6 @@
 #include <vector>
 
 #include "node/pending.h"
-#include "wire/owned_command.h"
 #include "wire/peer_frames.h"
 
 namespace kvbus::node {

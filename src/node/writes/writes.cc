@@ -4,7 +4,6 @@
 #include <string>
 
 #include "base/check.h"
-#include "base/log.h"
 #include "base/mutant.h"
 #include "base/random.h"
 #include "base/sometimes.h"

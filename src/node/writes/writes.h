@@ -8,7 +8,6 @@
 
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "base/queues/backlog_limit.h"
 #include "base/queues/fair_queue.h"

@@ -1,6 +1,5 @@
 // role add, delete, get, list, grant-permission, revoke-permission; auth enable, disable, status.
 #include <algorithm>
-#include <cctype>
 
 #include "base/text.h"
 #include "client/extensions.h"

@@ -8,8 +8,6 @@
 #include <string>
 #include <vector>
 
-#include <kvbus/client.h>
-
 #include "kvctl/browse/scope.h"
 #include "kvctl/history/history_source.h"
 

@@ -3,8 +3,6 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <optional>
-#include <vector>
 
 #include <fcntl.h>
 #include <nlohmann/json.hpp>

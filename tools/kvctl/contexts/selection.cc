@@ -5,7 +5,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <span>
-#include <sstream>
 
 #include "base/text.h"
 #include "client/key_files.h"

@@ -1,8 +1,6 @@
 // Checks the objects of a plan against the present cluster, before anything is written. One thread.
 #pragma once
 
-#include <string>
-
 #include <kvbus/client.h>
 
 #include "kvctl/undo/plan.h"

@@ -5,8 +5,6 @@
 #include <string>
 #include <vector>
 
-#include <kvbus/status.h>
-
 #include "wire/node_status.h"
 
 namespace kvbus::kvctl {

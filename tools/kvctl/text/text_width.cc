@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <clocale>
-#include <cstdint>
 #include <cwchar>
 
 namespace kvbus::kvctl {
