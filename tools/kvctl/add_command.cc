@@ -28,18 +28,12 @@ CLI::App& add_group(CLI::App& parent, const char* name, const char* what, const 
     return *group;
 }
 
-void add_command(CLI::App& parent, Command& chosen, const CommandText& text,
-                 const std::function<void(CLI::App&)>& add_flags, Command run) {
+CLI::App& add_command(CLI::App& parent, Command& chosen, const CommandText& text, Command run) {
     CLI::App* command = parent.add_subcommand(std::make_shared<Subcommand>(parent, text));
-    add_flags(*command);
     command->footer(std::string(text.footer) + "\n\nkvctl --help shows the global options.");
     if (text.alias != nullptr) command->alias(text.alias);
     command->callback([&chosen, run = std::move(run)] { chosen = run; });
-}
-
-void add_command(CLI::App& parent, Command& chosen, const CommandText& text, Command run) {
-    add_command(
-        parent, chosen, text, [](CLI::App&) {}, std::move(run));
+    return *command;
 }
 
 }  // namespace kvbus::kvctl

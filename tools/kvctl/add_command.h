@@ -1,7 +1,6 @@
 // Adds a command to the parser, with flags that outlive the parsing.
 #pragma once
 
-#include <functional>
 #include <memory>
 
 #include "kvctl/command.h"
@@ -27,17 +26,15 @@ struct CommandText {
 // Of commands of which one must be given, as in "lease grant".
 [[nodiscard]] CLI::App& add_group(CLI::App& parent, const char* name, const char* what, const char* footer);
 
-void add_command(CLI::App& parent, Command& chosen, const CommandText& text,
-                 const std::function<void(CLI::App&)>& add_flags, Command run);
-void add_command(CLI::App& parent, Command& chosen, const CommandText& text, Command run);  // without flags
+// Returns the command, which has no flags yet.
+CLI::App& add_command(CLI::App& parent, Command& chosen, const CommandText& text, Command run);
 
 template <class Flags>
 void add_command(CLI::App& parent, Command& chosen, const CommandText& text,
                  void (*add_flags)(CLI::App&, Flags&), Finish (*run)(const Globals&, const Flags&)) {
     const auto flags = std::make_shared<Flags>();
-    add_command(
-        parent, chosen, text, [&](CLI::App& app) { add_flags(app, *flags); },
-        [flags, run](const Globals& globals) { return run(globals, *flags); });
+    const auto run_with_flags = [flags, run](const Globals& globals) { return run(globals, *flags); };
+    add_flags(add_command(parent, chosen, text, run_with_flags), *flags);
 }
 
 }  // namespace kvbus::kvctl

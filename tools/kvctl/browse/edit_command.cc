@@ -20,12 +20,8 @@
 namespace kvbus::kvctl {
 namespace {
 
-struct EditFlags {
-    std::string key;
-};
-
-void add_edit_flags(CLI::App& app, EditFlags& flags) {
-    add_required(app, "KEY", flags.key, "The key; it is created if it is missing");
+void add_edit_flags(CLI::App& app, std::string& key) {
+    add_required(app, "KEY", key, "The key; it is created if it is missing");
 }
 
 std::string first_variable_of(std::initializer_list<const char*> names, const char* otherwise) {
@@ -74,12 +70,12 @@ std::string without_added_line_end(std::string edited, const std::string& origin
     return edited;
 }
 
-Finish edit(const Globals& globals, const EditFlags& flags) {
-    if (flags.key.empty()) return fail(exit_input, "KEY is empty");
-    const Result<GetResult> read = connect(globals).get(flags.key);
+Finish edit(const Globals& globals, const std::string& key) {
+    if (key.empty()) return fail(exit_input, "KEY is empty");
+    const Result<GetResult> read = connect(globals).get(key);
     if (!read) return fail(read.error());
     const KeyValue original = read->kvs.empty() ? KeyValue{} : read->kvs.front();
-    const Result<std::filesystem::path> draft = write_draft(flags.key, original.value);
+    const Result<std::filesystem::path> draft = write_draft(key, original.value);
     if (!draft) return fail(draft.error());
     const auto discard = [&](Finish finish) {
         std::error_code ignored;
@@ -103,13 +99,13 @@ Finish edit(const Globals& globals, const EditFlags& flags) {
         return discard(
             fail(exit_input,
                  "the file is empty, so nothing was written; for an empty value, use kvctl put KEY ''"));
-    const Result<PutResult> put = connect(globals).put_if_revision(flags.key, value, original.mod_revision,
+    const Result<PutResult> put = connect(globals).put_if_revision(key, value, original.mod_revision,
                                                                    {.ignore_lease = !read->kvs.empty()});
     if (put) return discard({exit_ok, make_printer(globals.print)->put(*put), {}});
     if (put.error().code != Code::compare_failed) return fail({put.error().code, put.error().message + kept});
     return fail(
         exit_condition,
-        go_quoted(flags.key) + " was changed or deleted while you edited it, so nothing was written" + kept);
+        go_quoted(key) + " was changed or deleted while you edited it, so nothing was written" + kept);
 }
 
 }  // namespace
