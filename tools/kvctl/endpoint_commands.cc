@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "client/extensions.h"
 #include "kvctl/add_command.h"
 #include "kvctl/each_endpoint.h"
@@ -37,10 +38,8 @@ Finish status(const Globals& globals, const bool& whole_cluster) {
 }
 
 std::string described(const std::vector<Alarm>& alarms) {
-    std::string text;
-    for (const Alarm& alarm : alarms)
-        text += (text.empty() ? "alarm " : "; alarm ") + alarm.type + ": " + alarm.message;
-    return text;
+    return joined_by(alarms, "; ",
+                     [](const Alarm& alarm) { return "alarm " + alarm.type + ": " + alarm.message; });
 }
 
 std::string error_in(const auto& read) {

@@ -7,9 +7,14 @@
 
 #include <kvbus/types.h>
 
+#include "base/text.h"
 #include "kvctl/text_forms.h"
 
 namespace kvbus::kvctl {
+
+[[nodiscard]] inline std::string json_bytes(std::string_view bytes) {
+    return json_string(base64(bytes));
+}
 
 class JsonObject {
   public:
@@ -26,7 +31,7 @@ class JsonObject {
     // In base64; or, if wanted and they are UTF-8, as text under NAME_text. Also what is empty.
     JsonObject& put_bytes(std::string_view name, std::string_view bytes, bool text) {
         if (text && is_utf8(bytes)) return add_raw(std::string(name) + "_text", json_string(bytes));
-        return add_raw(name, json_string(base64(bytes)));
+        return add_raw(name, json_bytes(bytes));
     }
     JsonObject& add_bytes(std::string_view name, std::string_view bytes, bool text) {
         return bytes.empty() ? *this : put_bytes(name, bytes, text);
@@ -46,12 +51,7 @@ class JsonObject {
 
 template <class Items, class Form>
 std::string json_array(const Items& items, Form&& form) {
-    std::string text;
-    for (const auto& item : items) {
-        text += text.empty() ? "" : ",";
-        text += form(item);
-    }
-    return "[" + text + "]";
+    return "[" + joined_by(items, ",", form) + "]";
 }
 
 [[nodiscard]] JsonObject with_header(const Header& header);

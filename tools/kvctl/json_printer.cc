@@ -268,8 +268,7 @@ class JsonPrinter : public Printer {
         object.add("id", status.lease.value);
         object.add_raw("ttl", view.expired ? "-1" : std::to_string(status.left.count() / 1000));
         object.add_raw("granted-ttl", seconds_text(status.granted));
-        const auto key_text = [](const std::string& key) { return json_string(base64(key)); };
-        object.add_raw("keys", status.keys.empty() ? "null" : json_array(status.keys, key_text));
+        object.add_raw("keys", status.keys.empty() ? "null" : json_array(status.keys, json_bytes));
         return object.text() + "\n";
     }
 

@@ -1,4 +1,5 @@
 // Lines for people and for cut: the same as etcdctl's.
+#include "base/text.h"
 #include "kvctl/go_duration.h"
 #include "kvctl/printer.h"
 #include "kvctl/text_forms.h"
@@ -72,9 +73,7 @@ class SimplePrinter final : public Printer {
         std::string out = lease + " granted with TTL(" + seconds_text(view.status.granted) +
                           "s), remaining(" + std::to_string(view.status.left.count() / 1000) + "s)";
         if (!view.with_keys) return out + "\n";
-        std::string keys;
-        for (const std::string& key : view.status.keys)
-            keys += (keys.empty() ? "" : " ") + form(key);
+        const auto keys = joined_by(view.status.keys, " ", [&](const std::string& key) { return form(key); });
         return out + ", attached keys([" + keys + "])\n";
     }
 

@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "client/extensions.h"
 #include "kvctl/each_endpoint.h"
 #include "kvctl/text_forms.h"
@@ -71,7 +72,8 @@ Result<std::variant<wire::DiskHistoryReply, HistoryGap>> HistorySource::ask_any(
             const Code code = reply ? Code::ok : reply.error().code;
             if (is_callers_fault(code)) return reply.error();
             if (!reply && code != Code::overloaded) {
-                if (code != Code::unsupported) add_silent_member(about(*endpoint, reply.error().message));
+                if (code != Code::unsupported)
+                    silent_members_.push_back(about(*endpoint, reply.error().message));
                 endpoint = endpoints_.erase(endpoint);
                 continue;
             }
@@ -87,7 +89,7 @@ Result<std::variant<wire::DiskHistoryReply, HistoryGap>> HistorySource::ask_any(
             ++endpoint;
         }
         if (find_late_endpoints() || (!late_member.empty() && monotonic_now() < deadline)) continue;
-        gap.silent_members = silent_members_;
+        gap.silent_members = joined_by(silent_members_, "; ");
         if (!late_member.empty())
             gap.silent_members += (silent_members_.empty() ? "" : "; ") + late_member + " is behind";
         return {gap};
@@ -149,15 +151,11 @@ bool HistorySource::find_late_endpoints() {
         for (const Member& known : list ? list->members : std::vector<Member>{})
             if (known.id == member.id) member.client_url = known.client_url;
         if (member.client_url.empty())
-            add_silent_member(member.name + ": " + std::string(place_unknown));
+            silent_members_.push_back(member.name + ": " + std::string(place_unknown));
         else
             endpoints_.push_back(member.client_url);
     }
     return true;
-}
-
-void HistorySource::add_silent_member(const std::string& why) {
-    silent_members_ += (silent_members_.empty() ? "" : "; ") + why;
 }
 
 Error another_cluster() {

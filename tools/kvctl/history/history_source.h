@@ -59,9 +59,9 @@ class HistorySource {
 
   private:
     [[nodiscard]] Result<void> find_members();
-    [[nodiscard]] bool find_late_endpoints();  // Returns whether it has looked for any.
-    void add_silent_member(const std::string& why);
-    // Returns the reply of a member that has the request's position, or the gap.
+    [[nodiscard]] bool
+    find_late_endpoints();  // Returns whether it has looked for any.
+                            // Returns the reply of a member that has the request's position, or the gap.
     [[nodiscard]] Result<std::variant<wire::DiskHistoryReply, HistoryGap>> ask_any(
         const wire::DiskHistoryRequest& request);
 
@@ -69,8 +69,8 @@ class HistorySource {
     Client& client_;
     bool knows_members_ = false;
     ClusterId cluster_;
-    std::vector<std::string> endpoints_;  // The member that has answered last is first.
-    std::string silent_members_;          // These are not asked again.
+    std::vector<std::string> endpoints_;       // The member that has answered last is first.
+    std::vector<std::string> silent_members_;  // These are not asked again.
     std::vector<Member> members_without_endpoint_;
     std::set<std::string> unrecorded_prefixes_;
 };

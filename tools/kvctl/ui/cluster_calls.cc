@@ -37,10 +37,6 @@ std::vector<Result<LeaseStatus>> statuses_of(Client& client, const std::vector<L
     });
 }
 
-std::string quoted_bytes(const std::string& bytes) {
-    return json_string(base64(bytes));
-}
-
 // Lists the keys in the order in which they get the lock.
 std::string queue_json(Client& client, std::vector<KeyValue>& queue) {
     std::ranges::sort(queue, {}, &KeyValue::create_revision);
@@ -99,7 +95,7 @@ UiReply ui_leases(const UiCall& call) {
                            .add("granted", status->granted)
                            .add("left", status->left)
                            .add("count", attached.count)
-                           .add_raw("keys", json_array(attached.first, quoted_bytes))
+                           .add_raw("keys", json_array(attached.first, json_bytes))
                            .text());
     }
     return JsonObject()

@@ -63,7 +63,7 @@ UiReply ui_plan_deletion(const UiCall& call) {
     const Result<TxnResult> result = call.client.txn({{has_no_leases}, {{first}}, {{first}}});
     if (!result) return result.error();
     const auto& keys = std::get<GetResult>(result->results.front().body);
-    const auto key_json = [](const KeyValue& kv) { return json_string(base64(kv.key)); };
+    const auto key_json = [](const KeyValue& kv) { return json_bytes(kv.key); };
     return JsonObject()
         .add("base", result->revision.value)
         .add("count", keys.count)

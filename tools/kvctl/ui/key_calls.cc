@@ -146,9 +146,7 @@ UiReply ui_search(const UiCall& call) {
         if (!scanned) return scanned.error();
         if (!next.empty()) break;
     }
-    return JsonObject()
-        .add_raw("keys", json_array(found, [](const std::string& key) { return json_string(base64(key)); }))
-        .add_bytes("next", next, false);
+    return JsonObject().add_raw("keys", json_array(found, json_bytes)).add_bytes("next", next, false);
 }
 
 // With `known`, the mod revision of the record that the page has, an unchanged value is not sent again.
