@@ -57,19 +57,18 @@ Finish diff(const Globals& globals, const DiffFlags& flags) {
         }
         revisions.after = *after;
     }
-    const auto range = key_range({.key = flags.second.value_or(flags.first), .prefix = true});
-    if (!range.ok()) return fail(exit_arguments, range.error().message);
+    const KeyRange range = *key_range({.key = flags.second.value_or(flags.first), .prefix = true});
     const auto first = revision_meant(globals, revisions.before, flags.at);
     if (!first.ok()) return fail(first.error());
     Client& client = connect(globals);
-    const auto now = size_of(client, *range, {});
+    const auto now = size_of(client, range, {});
     if (!now.ok()) return fail(now.error());
 
     Progress progress("keys compared", revisions.after ? 0 : now->keys);
     std::uint64_t compared = 0;
     HistorySource source(globals, client);
     const auto pages = [&](Revision at) {
-        return pages_at(source, range->key, {.range_end = range->range_end, .revision = at});
+        return pages_at(source, range.key, {.range_end = range.range_end, .revision = at});
     };
     RevisionDiff changes(pages(*first),
                          [&, after = pages(revisions.after ? revisions.after : now->revision)] {
@@ -84,7 +83,7 @@ Finish diff(const Globals& globals, const DiffFlags& flags) {
         if (source.unrecorded_prefix_of(key_of(**change)) != nullptr) continue;
         if (!write_out(change_text(**change, globals.print, *decoded))) return fail(exit_error, cannot_write);
     }
-    if (const auto warning = source.unrecorded_warning(*range)) write_warning(*warning);
+    if (const auto warning = source.unrecorded_warning(range)) write_warning(*warning);
     return {};
 }
 

@@ -32,14 +32,13 @@ Finish export_keys(const Globals& globals, const ExportFlags& flags) {
     if (globals.print.demanded && format != Format::simple && !is_json(format))
         return fail(exit_arguments, "export writes JSON lines; leave out -w");
     if (flags.limit == 0) return fail(exit_arguments, "--limit: it takes 1 or more");
-    const auto range = key_range({.key = flags.prefix, .prefix = true});
-    if (!range.ok()) return fail(exit_arguments, range.error().message);
+    const KeyRange range = *key_range({.key = flags.prefix, .prefix = true});
     Client& client = connect(globals);
-    const auto size = size_of(client, *range, flags.revision);
+    const auto size = size_of(client, range, flags.revision);
     if (!size.ok()) return fail(size.error());
 
     Progress progress("keys exported", size->keys);
-    client::Pager pages = pager_of(*range, size->revision, true, flags.limit);
+    client::Pager pages = pager_of(range, size->revision, true, flags.limit);
     std::ptrdiff_t gone = 0;
     std::uint64_t unleased = 0;
     for (std::uint64_t keys = 0;; progress.at(keys)) {

@@ -90,8 +90,7 @@ bool as_it_comes(Format format, const HistoryFlags& flags) {
 Finish history(const Globals& globals, const HistoryFlags& flags) {
     const KeyArguments keys{.key = flags.key, .prefix = flags.prefix};
     if (keys.names_nothing()) return fail(exit_input, "KEY is empty; with --prefix that means all keys");
-    const auto range = key_range(keys);
-    if (!range.ok()) return fail(exit_arguments, range.error().message);
+    const KeyRange range = *key_range(keys);
     if (flags.revisions.after && flags.revisions.after < flags.revisions.before)
         return fail(exit_arguments, "--rev: the second revision is before the first");
     auto decoded = values::ValuePrinter::make(flags.decoding, globals.print);
@@ -100,7 +99,7 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
     auto first = revision_meant(globals, flags.revisions.before, flags.at);
     if (flags.at && first.ok()) {
         const Revision next{first->value + 1};
-        const auto held = read_history(source, {*range, next, next, history_timeout, true},
+        const auto held = read_history(source, {range, next, next, history_timeout, true},
                                        [](std::vector<WatchEvent>&) { return false; });
         first = held.ok() ? Result<Revision>(next) : held.error();
     }
@@ -131,14 +130,14 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
         return written && !interruption.over();
     };
     const auto patience = std::chrono::ceil<std::chrono::milliseconds>(globals.timeout);
-    const HistoryRange wanted{.keys = *range,
+    const HistoryRange wanted{.keys = range,
                               .first = *first,
                               .last = flags.revisions.after,
                               .patience = patience,
                               .with_previous = decoded->may_decode(),
                               .on_gap = [](const HistoryGap& gap) { write_warning(gap.text()); }};
     const auto done = read_history(source, wanted, take);
-    if (const auto warning = source.unrecorded_warning(*range)) write_warning(*warning);
+    if (const auto warning = source.unrecorded_warning(range)) write_warning(*warning);
     if (!written) return fail(exit_error, cannot_write);
     if (!done.ok()) return fail(done.error());
     if (interruption.over()) return fail(exit_error, "interrupted");

@@ -258,8 +258,7 @@ Finish replace(const Globals& globals, const ReplaceFlags& flags) {
         const Category category = category_of(obstacle.code);
         const bool may_pass = obstacle.code == Code::not_caught_up || category == Category::unavailable ||
                               category == Category::overloaded || category == Category::outcome_unknown;
-        if (!may_pass) return fail(obstacle);
-        if (monotonic_now() >= until) return fail(obstacle);
+        if (!may_pass || monotonic_now() >= until) return fail(obstacle);
         if (members.ok()) {
             const std::string state = state_of_replacement(client, *members, flags);
             if (state != told) std::fprintf(stderr, "%s\n", state.c_str());

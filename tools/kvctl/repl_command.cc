@@ -41,11 +41,10 @@ class Repl {
     }
 
     [[nodiscard]] std::vector<std::string> find_keys(const std::string& prefix, std::size_t max) const {
-        const auto range = key_range({.key = prefix, .prefix = true});
-        if (!range.ok()) return {};
+        const KeyRange range = *key_range({.key = prefix, .prefix = true});
         const auto found = hurried_client().get(
-            range->key,
-            {.range_end = range->range_end, .limit = max + 1, .serializable = true, .keys_only = true});
+            range.key,
+            {.range_end = range.range_end, .limit = max + 1, .serializable = true, .keys_only = true});
         std::vector<std::string> keys;
         if (!found.ok()) return keys;
         for (const KeyValue& entry : found->kvs)
