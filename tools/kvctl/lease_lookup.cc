@@ -8,15 +8,18 @@
 
 namespace kvbus::kvctl {
 
+std::vector<Result<LeaseStatus>> lease_statuses(Client& client, const std::vector<LeaseId>& leases) {
+    return call_for_each<LeaseStatus>(leases, [&](LeaseId lease, Client::OnLeaseStatus done) {
+        client.lease_status_async(lease, false, std::move(done));
+    });
+}
+
 Result<LeaseTimes> granted_times(Client& client, std::vector<LeaseId> leases) {
     std::erase(leases, LeaseId{});
     std::ranges::sort(leases);
     leases.erase(std::unique(leases.begin(), leases.end()), leases.end());
-    const auto ask = [&](LeaseId lease, Client::OnLeaseStatus done) {
-        client.lease_status_async(lease, false, std::move(done));
-    };
     LeaseTimes times;
-    for (const auto& status : call_for_each<LeaseStatus>(leases, ask)) {
+    for (const auto& status : lease_statuses(client, leases)) {
         if (status.ok()) {
             times[status->lease] = status->granted;
         } else if (status.error().code != Code::lease_not_found) {

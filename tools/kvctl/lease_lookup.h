@@ -11,6 +11,9 @@ namespace kvbus::kvctl {
 
 using LeaseTimes = std::map<LeaseId, std::chrono::milliseconds>;
 
+[[nodiscard]] std::vector<Result<LeaseStatus>> lease_statuses(Client& client,
+                                                              const std::vector<LeaseId>& leases);
+
 // Returns the granted TTL of each lease that exists.
 [[nodiscard]] Result<LeaseTimes> granted_times(Client& client, std::vector<LeaseId> leases);
 

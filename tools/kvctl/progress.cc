@@ -17,9 +17,10 @@ void Progress::at(std::uint64_t count) {
     std::fprintf(stderr, "%s: %s%s\n", what_.c_str(), std::to_string(count).c_str(), of.c_str());
 }
 
-void Progress::set_stage(std::string_view what, std::uint64_t total) {
+void Progress::at(std::string_view what, std::uint64_t count, std::uint64_t total) {
     what_ = what;
     total_ = total;
+    at(count);
 }
 
 }  // namespace kvbus::kvctl

@@ -15,7 +15,7 @@ class Progress {
     Progress(std::string what, std::uint64_t total);
     void at(std::uint64_t count);
     // Counts something else from now on, at the same pace.
-    void set_stage(std::string_view what, std::uint64_t total);
+    void at(std::string_view what, std::uint64_t count, std::uint64_t total);
 
   private:
     std::string what_;

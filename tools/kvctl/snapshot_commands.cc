@@ -91,8 +91,7 @@ Result<storage::ConvertedSnapshot> convert_with_warnings(const std::string& file
                                                          const EtcdFlags& flags) {
     Progress progress("", 0);
     const auto report = [&](std::string_view what, std::uint64_t count, std::uint64_t total) {
-        progress.set_stage(what, total);
-        progress.at(count);
+        progress.at(what, count, total);
     };
     auto converted =
         storage::convert_etcd_snapshot(bytes, {.progress = report, .with_users = !flags.is_without_users});

@@ -26,7 +26,7 @@ void add_edit_flags(CLI::App& app, std::string& key) {
 
 std::string first_variable_of(std::initializer_list<const char*> names, const char* otherwise) {
     for (const char* name : names)
-        if (const char* value = std::getenv(name); value != nullptr && *value != '\0') return value;
+        if (std::string value = environment_variable(name); !value.empty()) return value;
     return otherwise;
 }
 

@@ -1,5 +1,4 @@
 // context: names for clusters.
-#include <cstdlib>
 
 #include "client/endpoint_url.h"
 #include "client/extensions.h"
@@ -84,7 +83,7 @@ Finish add_context(const Globals& globals, const ContextFlags& flags) {
 
 void warn_of_variables() {
     for (const char* name : {"KVCTL_ENDPOINTS", "KVCTL_KEYS", "KVCTL_CONTEXT"})
-        if (const char* value = std::getenv(name); value != nullptr && *value != '\0')
+        if (!environment_variable(name).empty())
             write_warning(std::string(name) +
                           " is set, and overrides the default context; unset it, or pass --context");
 }

@@ -5,6 +5,7 @@
 
 #include "kvctl/browse/scope.h"
 #include "kvctl/call_for_each.h"
+#include "kvctl/lease_lookup.h"
 #include "kvctl/monitor/examination.h"
 #include "kvctl/ui/call.h"
 #include "machine/line.h"
@@ -29,12 +30,6 @@ Result<void> for_each_leased_key(const UiCall& call, const std::function<void(Ke
             !scanned)
             return scanned.error();
     return {};
-}
-
-std::vector<Result<LeaseStatus>> statuses_of(Client& client, const std::vector<LeaseId>& leases) {
-    return call_for_each<LeaseStatus>(leases, [&](LeaseId lease, Client::OnLeaseStatus done) {
-        client.lease_status_async(lease, false, std::move(done));
-    });
 }
 
 // Lists the keys in the order in which they get the lock.
@@ -86,7 +81,7 @@ UiReply ui_leases(const UiCall& call) {
     for (; next != leases.end() && shown.size() < listed_leases_max; ++next)
         shown.push_back(next->first);
     std::vector<std::string> rows;
-    for (const Result<LeaseStatus>& status : statuses_of(call.client, shown)) {
+    for (const Result<LeaseStatus>& status : lease_statuses(call.client, shown)) {
         if (!status && status.error().code == Code::lease_not_found) continue;
         if (!status) return status.error();
         const Attached& attached = leases[status->lease];

@@ -134,12 +134,10 @@ Result<std::unique_ptr<Past>> open_past(HistorySource& source, const RevertFlags
 Result<RevertPlan> make_plan(HistorySource& source, const RevertFlags& flags, Past& past, Revision revision) {
     Progress progress("", 0);
     const auto report = [&](std::uint64_t count, std::uint64_t total) {
-        progress.set_stage("keys compared", total);
-        progress.at(count);
+        progress.at("keys compared", count, total);
     };
     source.progress = [&](std::uint64_t count, std::uint64_t total) {
-        progress.set_stage("revisions read from disk", total);
-        progress.at(count);
+        progress.at("revisions read from disk", count, total);
     };
     Result<RevertPlan> plan =
         plan_revert(source, past,
