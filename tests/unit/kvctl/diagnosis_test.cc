@@ -5,7 +5,7 @@
 
 #include "base/latencies.h"
 #include "kvctl/monitor/top_screen.h"
-#include "kvctl/text/time_of_day.h"
+#include "kvctl/undo/moments.h"
 
 namespace kvbus::kvctl {
 namespace {

@@ -14,15 +14,14 @@
 #include "kvctl/interruption.h"
 #include "kvctl/output.h"
 #include "kvctl/progress.h"
-#include "kvctl/text/time_of_day.h"
 #include "kvctl/text_forms.h"
+#include "kvctl/undo/moments.h"
 #include "storage/archive/replay.h"
 
 namespace kvbus::kvctl {
 namespace {
 
 namespace fs = std::filesystem;
-using TimeOfDay = std::chrono::milliseconds;
 
 struct StoredBackup {
     fs::path path;
@@ -66,7 +65,7 @@ Result<LoadedBackup> load_backup_at(const fs::path& path) {
 }
 
 Result<storage::Replayed> bring_forward(LoadedBackup& backup, const std::string& archive,
-                                        std::optional<TimeOfDay> until, Index through = {}) {
+                                        std::optional<Moment> until, Index through = {}) {
     Progress progress("entries replayed", 0);
     return storage::replay_archive(
         backup.machine, {archive, backup.head.cluster, backup.head.manifest.meta.last, until, through,
@@ -96,7 +95,7 @@ Result<wire::BackupHead> verified_head(const fs::path& path) {
 }
 
 // The name has no colon, which scp and tar would read as the end of a host name.
-std::string rotated_name(TimeOfDay time) {
+std::string rotated_name(Moment time) {
     std::string name = "kvbus-" + utc_text(time) + ".kvb";
     std::erase(name, ':');
     return name;
@@ -129,9 +128,8 @@ std::size_t remove_files(const std::vector<fs::path>& files) {
 
 // The newest intact expired backup stays, since recovery to the start of --keep needs it. So a long downtime
 // or a clock jump never deletes all backups.
-std::size_t remove_old_backups(const RotateFlags& flags, TimeOfDay now) {
-    const std::string first_kept =
-        rotated_name(now - std::min(now, std::chrono::floor<TimeOfDay>(flags.keep)));
+std::size_t remove_old_backups(const RotateFlags& flags, Moment now) {
+    const std::string first_kept = rotated_name(now - std::min(now, std::chrono::floor<Moment>(flags.keep)));
     std::vector<fs::path> old = rotated_files(flags.dir, "");
     std::erase_if(old, [&](const fs::path& file) { return file.filename().native() >= first_kept; });
     for (; old.size() > 1; old.pop_back()) {
@@ -175,7 +173,7 @@ Finish rotate(const Globals& globals, const RotateFlags& flags) {
     if (error) return fail(exit_input, "DIR: " + flags.dir + " cannot be made: " + error.message());
     auto earlier = backups_at(flags.dir);
     if (!earlier) return fail(earlier.error());
-    const TimeOfDay begun = time_of_day();
+    const Moment begun = time_of_day();
     const fs::path file = fs::path(flags.dir) / rotated_name(begun);
     // No later run resumes a part, which may have filled the disk.
     remove_files(rotated_files(flags.dir, ".part"));
@@ -208,7 +206,7 @@ struct ReplayFlags {
     std::string file;
     std::string from;
     std::string archive;
-    std::optional<TimeOfDay> until;
+    std::optional<Moment> until;
     bool overwrite = false;
 };
 
@@ -227,7 +225,7 @@ Finish replay(const Globals& globals, const ReplayFlags& flags) {
     auto backups = backups_at(flags.from);
     if (!backups) return fail(exit_input, "--from: " + backups.error().message);
     if (backups->empty()) return fail(exit_input, "--from: " + flags.from + " has no backup, *.kvb");
-    const TimeOfDay oldest = backups->front().head.taken;
+    const Moment oldest = backups->front().head.taken;
     std::erase_if(*backups,
                   [&](const StoredBackup& each) { return flags.until && each.head.taken > *flags.until; });
     if (backups->empty())

@@ -10,6 +10,10 @@ namespace kvbus::kvctl {
 
 using Moment = std::chrono::milliseconds;  // since 1970, by this machine's clock
 
+// Accepts "2026-12-26T14:03:00Z", also with a space for the T, a fraction, no seconds, or +01:00 for the Z.
+// The default zone is the local one.
+[[nodiscard]] std::optional<Moment> parse_time_of_day(std::string_view text);
+
 // A duration before now (10m, 2d), a date with or without its time, or a time of today (14:05), which may be
 // in the future.
 [[nodiscard]] std::optional<Moment> parse_moment(std::string_view text, Moment now);
