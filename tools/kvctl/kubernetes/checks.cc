@@ -36,9 +36,19 @@ std::set<std::string> allocations_of(const Object& service) {
     return allocations;
 }
 
+// Returns nothing for a deletion.
+std::optional<ObjectPath> written_path(const Change& change, const std::string& root) {
+    return change.after ? path_of(root, key_of(change)) : std::nullopt;
+}
+
 bool writes_resource(const Change& change, const std::string& root, std::string_view resource) {
-    const std::optional<ObjectPath> path = path_of(root, key_of(change));
-    return change.after && path && path->resource == resource;
+    const std::optional<ObjectPath> path = written_path(change, root);
+    return path && path->resource == resource;
+}
+
+std::optional<Object> written_object(const Change& change, const std::string& root,
+                                     std::string_view resource) {
+    return writes_resource(change, root, resource) ? parse_object(change.after->value) : std::nullopt;
 }
 
 class Checks {
@@ -95,7 +105,7 @@ class Checks {
         if (included_.retired_keys) return {};
         std::map<std::string, std::set<std::string, std::less<>>, std::less<>> unproven;  // By resource.
         for (const Change& change : plan_.objects)
-            if (const auto path = path_of(root_, key_of(change)); path && change.after)
+            if (const auto path = written_path(change, root_))
                 unproven[std::string(path->resource)].emplace(encryption_key_of(change.after->value));
         Result<void> failure;
         for (auto& [resource, keys] : unproven) {
@@ -110,8 +120,8 @@ class Checks {
                 failure = std::move(scanned);
         }
         plan_.omit_objects_if(Omission::retired_key, [&](const Change& change) -> std::string {
-            const std::optional<ObjectPath> path = path_of(root_, key_of(change));
-            if (!path || !change.after) return {};
+            const std::optional<ObjectPath> path = written_path(change, root_);
+            if (!path) return {};
             const std::string_view key = encryption_key_of(change.after->value);
             if (!unproven.find(path->resource)->second.contains(key)) return {};
             if (key.empty())
@@ -125,8 +135,7 @@ class Checks {
     Result<void> check_versions() {
         std::map<std::string, Present> by_name;  // The definitions, as they will be.
         for (const Change& change : plan_.objects) {
-            const std::optional<ObjectPath> path =
-                change.after ? path_of(root_, key_of(change)) : std::nullopt;
+            const std::optional<ObjectPath> path = written_path(change, root_);
             if (path && path->resource == definitions)
                 by_name[std::string(path->name)] = {true, parse_object(change.after->value)};
             const std::string name = path ? definition_of(path->resource) : "";
@@ -136,8 +145,7 @@ class Checks {
             by_name[name] = std::move(*definition);
         }
         plan_.omit_objects_if(Omission::retired_version, [&](const Change& change) -> std::string {
-            const std::optional<ObjectPath> path =
-                change.after ? path_of(root_, key_of(change)) : std::nullopt;
+            const std::optional<ObjectPath> path = written_path(change, root_);
             const auto found = path ? by_name.find(definition_of(path->resource)) : by_name.end();
             const std::optional<Object> object = found != by_name.end() && found->second.object
                                                      ? parse_object(change.after->value)
@@ -171,8 +179,7 @@ class Checks {
         });
         if (!scanned) return scanned;
         plan_.omit_objects_if(Omission::taken, [&](const Change& change) -> std::string {
-            const std::optional<Object> service =
-                writes_service(change) ? parse_object(change.after->value) : std::nullopt;
+            const std::optional<Object> service = written_object(change, root_, services);
             is_complete = is_complete && (service || !writes_service(change));
             for (const std::string& allocation : service ? allocations_of(*service) : std::set<std::string>{})
                 if (const auto holder = holders.find(allocation);
@@ -189,9 +196,7 @@ class Checks {
 
     Result<void> check_volumes() {
         for (const Change& change : plan_.objects) {
-            const std::optional<Object> claim = writes_resource(change, root_, "persistentvolumeclaims")
-                                                    ? parse_object(change.after->value)
-                                                    : std::nullopt;
+            const std::optional<Object> claim = written_object(change, root_, "persistentvolumeclaims");
             const std::string name = claim ? text_at(claim->root, {"spec", "volumeName"}) : "";
             const ObjectPath path{"persistentvolumes", "", name};
             if (name.empty() || is_planned(key_at(root_, path))) continue;
@@ -310,9 +315,7 @@ Result<void> check_objects(Client& client, Inclusions included, RevertPlan& plan
 Result<void> reserve_node_ports(Client& client, const RevertPlan& plan) {
     std::set<std::int64_t> ports;
     for (const Change& change : plan.objects)
-        if (const auto service = writes_resource(change, plan.root, services)
-                                     ? parse_object(change.after->value)
-                                     : std::nullopt)
+        if (const auto service = written_object(change, plan.root, services))
             ports.merge(node_ports_of(*service));
     const std::string key = key_at(plan.root, {"ranges", "", "servicenodeports"});
     while (!ports.empty()) {
