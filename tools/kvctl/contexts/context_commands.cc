@@ -1,5 +1,4 @@
 // context: names for clusters.
-
 #include "client/endpoint_url.h"
 #include "client/extensions.h"
 #include "kvctl/add_command.h"

@@ -59,9 +59,8 @@ class HistorySource {
 
   private:
     [[nodiscard]] Result<void> find_members();
-    [[nodiscard]] bool
-    find_late_endpoints();  // Returns whether it has looked for any.
-                            // Returns the reply of a member that has the request's position, or the gap.
+    [[nodiscard]] bool find_late_endpoints();  // Returns whether it has looked for any.
+    // Returns the reply of a member that has the request's position, or the gap.
     [[nodiscard]] Result<std::variant<wire::DiskHistoryReply, HistoryGap>> ask_any(
         const wire::DiskHistoryRequest& request);
 
