@@ -39,14 +39,10 @@ auto without_signals(Work work) {
         .get();
 }
 
-std::string protobuf_field(int number, std::string_view bytes) {
-    constexpr int length_delimited = 2;
-    std::string field(1, static_cast<char>(number << 3 | length_delimited));
-    std::size_t size = bytes.size();
-    for (; size >= 0x80; size >>= 7)
-        field += static_cast<char>(size | 0x80);
-    field += static_cast<char>(size);
-    return field.append(bytes);
+std::string protobuf_field(std::uint64_t number, std::string_view bytes) {
+    std::string field;
+    bolt::append_bytes_field(field, number, bytes);
+    return field;
 }
 
 Result<std::string> next_field(grpc::Connection& connection, grpc::CallId call, std::size_t number,

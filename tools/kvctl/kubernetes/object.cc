@@ -74,13 +74,6 @@ void append_varint(std::string& out, std::uint64_t number) {
     out += static_cast<char>(number);
 }
 
-void append_bytes(std::string& out, std::uint64_t field, std::string_view bytes) {
-    constexpr std::uint64_t length_delimited = 2;
-    append_varint(out, field << 3 | length_delimited);
-    append_varint(out, bytes.size());
-    out += bytes;
-}
-
 std::string encode_message(Fields known, const Node& message);
 
 void append_value(std::string& out, const ProtobufField& declared, const Node& value) {
@@ -88,13 +81,13 @@ void append_value(std::string& out, const ProtobufField& declared, const Node& v
         append_varint(out, declared.number << 3);
         return append_varint(out, static_cast<std::uint64_t>(integer_in(value.text)));
     }
-    if (declared.form == Form::bytes) return append_bytes(out, declared.number, value.text);
+    if (declared.form == Form::bytes) return bolt::append_bytes_field(out, declared.number, value.text);
     if (declared.form == Form::message)
-        return append_bytes(out, declared.number, encode_message(declared.fields, value));
+        return bolt::append_bytes_field(out, declared.number, encode_message(declared.fields, value));
     std::string entry;
-    append_bytes(entry, map_key_field, value.name);
-    append_bytes(entry, map_value_field, value.text);
-    append_bytes(out, declared.number, entry);
+    bolt::append_bytes_field(entry, map_key_field, value.name);
+    bolt::append_bytes_field(entry, map_value_field, value.text);
+    bolt::append_bytes_field(out, declared.number, entry);
 }
 
 // Like Kubernetes, this writes fields in the order of their numbers, and maps in the order of their keys.
@@ -257,7 +250,7 @@ std::optional<Object> parse_object(std::string_view value) {
 std::string encode(const Object& object) {
     if (object.envelope_head.empty()) return values::json_of(object.root) + "\n";
     std::string out = object.envelope_head;
-    append_bytes(out, object_field, encode_message(fields_of(object.type()), object.root));
+    bolt::append_bytes_field(out, object_field, encode_message(fields_of(object.type()), object.root));
     return out + object.envelope_tail;
 }
 
