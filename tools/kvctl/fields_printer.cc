@@ -1,5 +1,6 @@
 // One "Name" : value a line, for scripts without a JSON parser. The names are etcdctl's, and ours for what it
 // has not.
+#include "base/text.h"
 #include "kvctl/go_duration.h"
 #include "kvctl/monitor/status_figures.h"
 #include "kvctl/printer.h"
@@ -105,10 +106,7 @@ class FieldsPrinter final : public Printer {
     [[nodiscard]] std::string txn(const Txn& asked, const TxnResult& result) const override {
         Fields fields(result.header, result.revision);
         fields.add_flag("Succeeded", result.succeeded);
-        std::string out = fields.text();
-        for (const std::string& text : printed_results(*this, asked, result))
-            out += text;
-        return out;
+        return fields.text() + joined_by(printed_results(*this, asked, result), "");
     }
 
     [[nodiscard]] std::string compacted(const Done& done, Revision at) const override {

@@ -10,7 +10,6 @@ namespace {
 // 1234567 with 6 digits after the point is 1.234567; zeros at the end are left out.
 std::string with_fraction(std::uint64_t number, int digits) {
     std::string text = std::to_string(number);
-    if (digits == 0) return text;
     const auto width = static_cast<std::size_t>(digits);
     if (text.size() <= width) text = std::string(width + 1 - text.size(), '0') + text;
     text = text.substr(0, text.size() - width) + "." + text.substr(text.size() - width);

@@ -38,11 +38,6 @@ auto entries(bool text) {
     return [text](const KeyValue& entry) { return json_entry(entry, text); };
 }
 
-// Within a txn only the revision is told.
-Header inner_header(Revision revision) {
-    return header_at({}, revision);
-}
-
 JsonObject put_object(const Header& header, const PutResult& result, bool text) {
     JsonObject object = with_header(header);
     if (result.previous) object.add_raw("prev_kv", json_entry(*result.previous, text));
@@ -75,7 +70,7 @@ JsonObject increment_object(const Header& header, const IncrementResult& result)
 JsonObject txn_object(const Header& header, const TxnResult& result, bool text);
 
 std::string response_text(Revision revision, const TxnOperationResult& result, bool text) {
-    const Header header = inner_header(revision);
+    const Header header = header_at({}, revision);  // Within a txn only the revision is told.
     JsonObject response;
     const auto add = [&](const char* name, const JsonObject& object) {
         response.add_raw(name, object.text());
@@ -185,9 +180,7 @@ std::string health_text(const Health& endpoint) {
 }
 
 std::string member_text(const Member& member, bool is_witness) {
-    const auto urls = [](const std::string& list) {
-        return json_array(list_items(list), [](std::string_view url) { return json_string(url); });
-    };
+    const auto urls = [](const std::string& list) { return json_array(list_items(list), json_string); };
     JsonObject object;
     object.add("ID", member.id.value);
     object.add("name", member.name);

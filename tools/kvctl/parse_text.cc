@@ -12,8 +12,6 @@
 namespace kvbus::kvctl {
 namespace {
 
-constexpr std::string_view digits = "0123456789";
-
 // How many digits of which base follow a backslash and this letter.
 struct NumberEscape {
     std::size_t length;
@@ -56,7 +54,6 @@ std::size_t take_escape(std::string_view text, std::string& out) {
 }  // namespace
 
 std::optional<std::uint64_t> parse_decimal(std::string_view text) {
-    if (text.find_first_not_of(digits) != std::string_view::npos) return std::nullopt;
     return parse_whole<std::uint64_t>(text, 10);
 }
 

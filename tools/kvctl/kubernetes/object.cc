@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/text.h"
 #include "bolt/etcd/protobuf.h"
 #include "kvctl/kubernetes/protobuf_fields.h"
 #include "kvctl/values/decoder.h"
@@ -111,10 +112,7 @@ std::string encode_message(Fields known, const Node& message) {
             append_value(out, *declared, *value);
     }
     std::ranges::sort(encoded);
-    std::string out;
-    for (const auto& [number, bytes] : encoded)
-        out += bytes;
-    return out;
+    return joined_by(encoded, "", [](const auto& field) { return std::string_view(field.second); });
 }
 
 std::string group_of(std::string_view api_version) {

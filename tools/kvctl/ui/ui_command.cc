@@ -5,13 +5,13 @@
 #include <sys/socket.h>
 
 #include "base/secrets.h"
+#include "base/text.h"
 #include "http/same_origin.h"
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/interruption.h"
 #include "kvctl/output.h"
-#include "kvctl/parse_text.h"
 #include "kvctl/ui/console.h"
 #include "kvctl/ui/http_server.h"
 #include "kvctl/values/value_printer.h"
@@ -32,8 +32,7 @@ struct UiFlags {
 };
 
 std::optional<std::uint16_t> parse_port(std::string_view text) {
-    const std::optional<std::uint64_t> port = parse_decimal(text);
-    return port && *port <= UINT16_MAX ? std::optional(static_cast<std::uint16_t>(*port)) : std::nullopt;
+    return parse_whole<std::uint16_t>(text);
 }
 
 void add_ui_flags(CLI::App& app, UiFlags& flags) {
