@@ -34,13 +34,9 @@ ProcessHeap::ProcessHeap(const node::MemoryBudget& budget)
       statm_(::open("/proc/self/statm", O_RDONLY | O_CLOEXEC)),
       trimmed_at_(monotonic_now()) {}
 
-ProcessHeap::~ProcessHeap() {
-    if (statm_ >= 0) ::close(statm_);
-}
-
 std::uint64_t ProcessHeap::anonymous_bytes() const {
     std::array<char, 128> text{};
-    if (pread(statm_, text.data(), text.size() - 1, 0) <= 0) return 0;
+    if (pread(statm_.fd(), text.data(), text.size() - 1, 0) <= 0) return 0;
     std::array<std::uint64_t, 3> pages{};
     char* at = text.data();
     for (std::uint64_t& count : pages)
@@ -80,6 +76,14 @@ void ProcessHeap::replayed(machine::Machine& machine, std::uint64_t entry_bytes)
     if (unmeasured_bytes_ < budget_.freed / 2) return;
     unmeasured_bytes_ = 0;
     static_cast<void>(measure(machine.memory_bytes(), false));
+}
+
+// By default the two thresholds are the highest that glibc would choose by itself. With the padding, a trim
+// gives back only what exceeds them.
+void keep_freed_memory(int kept_bytes) {
+    mallopt(M_MMAP_THRESHOLD, kept_bytes / 2);
+    mallopt(M_TRIM_THRESHOLD, kept_bytes);
+    mallopt(M_TOP_PAD, kept_bytes);
 }
 
 }  // namespace kvbus::kvd

@@ -9,6 +9,7 @@
 #include <cstdint>
 
 #include "base/time.h"
+#include "net/descriptor.h"
 #include "node/memory/budget.h"
 #include "node/ports.h"
 
@@ -17,9 +18,6 @@ namespace kvbus::kvd {
 class ProcessHeap final : public node::ProcessMemory {
   public:
     explicit ProcessHeap(const node::MemoryBudget& budget);
-    ~ProcessHeap() override;
-    ProcessHeap(const ProcessHeap&) = delete;
-    ProcessHeap& operator=(const ProcessHeap&) = delete;
 
     [[nodiscard]] std::uint64_t measure(std::uint64_t in_use, bool is_under_pressure) override;
     void return_freed() override;
@@ -31,11 +29,16 @@ class ProcessHeap final : public node::ProcessMemory {
     [[nodiscard]] std::uint64_t anonymous_bytes() const;  // 0 without /proc
 
     node::MemoryBudget budget_;
-    int statm_;
+    const Descriptor statm_;
     std::uint64_t least_overhead_ = 0;    // since the last trim
     std::uint64_t unmeasured_bytes_ = 0;  // of replayed entries
     Instant trimmed_at_;
     Duration trim_took_{};
 };
+
+// Keeps up to `kept_bytes` at the top of the heap for reuse. By default malloc returns large buffers to the
+// kernel, and the next frame or chunk waits for fresh pages: milliseconds for each on a virtual machine.
+// Without this call, tools/compare measured 10 % more CPU with 1,000 calls in flight, and with 8 KiB values.
+void keep_freed_memory(int kept_bytes = 64 << 20);
 
 }  // namespace kvbus::kvd

@@ -13,7 +13,6 @@
 #include "bus/interpose/self_test.h"
 #include "bus/loop.h"
 #include "kvd/audit_log.h"
-#include "kvd/freed_memory.h"
 #include "kvd/join.h"
 #include "kvd/keys.h"
 #include "kvd/peers/leader_probe.h"

@@ -8,7 +8,7 @@
 #include "bus/bridge/network.h"
 #include "kvd/api/hosted_api.h"
 #include "kvd/exit_status.h"
-#include "kvd/freed_memory.h"
+#include "kvd/process_heap.h"
 #include "kvd/reload.h"
 #include "kvd/running/rebuild.h"
 #include "kvd/supervision.h"

@@ -1,10 +1,10 @@
-#include "kvd/freed_memory.h"
-
 #include <cstddef>
 #include <cstdlib>
 
 #include <gtest/gtest.h>
 #include <malloc.h>
+
+#include "kvd/process_heap.h"
 
 namespace kvbus::kvd {
 namespace {
