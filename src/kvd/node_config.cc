@@ -1,16 +1,24 @@
 #include "kvd/node_config.h"
 
+#include <array>
+#include <climits>
+#include <memory>
+
+#include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/random.h"
 #include "base/secrets.h"
 #include "kvd/api/api_settings.h"
 #include "kvd/keys.h"
-#include "kvd/machine_name.h"
 #include "kvd/running/rebuild.h"
 #include "process/machine_memory.h"
 #include "wire/auth.h"
+#include "wire/limits.h"
 
 namespace kvbus::kvd {
 namespace {
@@ -45,6 +53,30 @@ void add_process_figures(wire::NodeStatus& status, const Process& process) {
     status.archive_entries_lost = process.archive != nullptr ? process.archive->entries_lost() : 0;
     process.history.add_figures(status);
     process.disk.sync_meter().add_figures(monotonic_now(), status);
+}
+
+// The first IPv4 address that is not the loopback's.
+std::string own_address() {
+    ifaddrs* all = nullptr;
+    if (getifaddrs(&all) != 0) return {};
+    const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> freed(all, freeifaddrs);
+    for (const ifaddrs* each = all; each != nullptr; each = each->ifa_next) {
+        if (each->ifa_addr == nullptr || each->ifa_addr->sa_family != AF_INET) continue;
+        if ((each->ifa_flags & IFF_LOOPBACK) != 0) continue;
+        std::array<char, INET_ADDRSTRLEN> text{};
+        const auto* address = reinterpret_cast<const sockaddr_in*>(each->ifa_addr);
+        if (inet_ntop(AF_INET, &address->sin_addr, text.data(), text.size()) != nullptr) return text.data();
+    }
+    return {};
+}
+
+// Returns the host name, and an IP address that distinguishes cloned machines. Unknown parts are omitted.
+std::string machine_name() {
+    std::array<char, HOST_NAME_MAX + 1> name{};
+    std::string text = gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
+    if (const std::string address = own_address(); !address.empty()) text += " (" + address + ")";
+    if (text.size() > wire::limits::name_bytes_max) text.resize(wire::limits::name_bytes_max);
+    return text;
 }
 
 // Other machines may take this one for a member of their cluster only if they can reach it.

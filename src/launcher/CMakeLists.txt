@@ -3,7 +3,7 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 
 kvbus_library(launcher
-  SOURCES log_output.cc plan.cc directory/data_directory.cc directory/database_export.cc directory/etcd_files.cc directory/etcd_wal.cc
+  SOURCES plan.cc directory/data_directory.cc directory/database_export.cc directory/etcd_files.cc directory/etcd_wal.cc
           directory/homes.cc directory/layout.cc directory/refusals.cc directory/stopped_etcd.cc exports/export_file.cc exports/exporter.cc
           settings/flag_table.cc settings/settings.cc settings/values.cc settings/yaml_file.cc
           peers/handshake.cc peers/peer_network.cc peers/peer_plan.cc peers/peer_stream.cc peers/peer_tls.cc peers/reverse_names.cc

@@ -2,13 +2,16 @@
 #include <csignal>
 #include <cstdio>
 #include <filesystem>
+#include <set>
 
+#include <fcntl.h>
 #include <sys/prctl.h>
 
 #include "base/log.h"
 #include "base/standard_files.h"
 #include "base/version.h"
 #include "base/write_within.h"
+#include "config/setting_values.h"
 #include "etcd/version.h"
 #include "http/listener.h"
 #include "kvd/api/api_settings.h"
@@ -18,9 +21,9 @@
 #include "kvd/server.h"
 #include "launcher/directory/data_directory.h"
 #include "launcher/exports/exporter.h"
-#include "launcher/log_output.h"
 #include "launcher/peers/peer_network.h"
 #include "launcher/plan.h"
+#include "net/descriptor.h"
 #include "process/signals.h"
 
 namespace {
@@ -46,6 +49,23 @@ int fail(const Error& error, int status = exit_error) {
                      journal_priority(LogLevel::error) + ("kvbus-etcd: " + error.message) + "\n",
                      last_words_max);
     return status;
+}
+
+Result<void> redirect_log(const EtcdSettings& settings) {
+    const std::string list = settings.text("log-outputs", "default");
+    std::set<std::string> outputs;
+    for (const std::string_view item : list_items(list))
+        outputs.emplace(item.empty() || item == "default" || item == "systemd/journal" ? "stderr" : item);
+    bool is_stderr_taken = outputs.erase("stderr") > 0;
+    for (const std::string& output : outputs) {
+        Descriptor target(output == "stdout" ? dup(STDOUT_FILENO)
+                                             : open(output.c_str(), O_WRONLY | O_CREAT | O_APPEND,
+                                                    S_IRUSR | S_IWUSR | S_IRGRP));
+        if (!target || (!is_stderr_taken && dup2(target.fd(), STDERR_FILENO) < 0))
+            return settings.error("log-outputs", system_failure("write to " + output).message);
+        if (std::exchange(is_stderr_taken, true)) copy_log_to(target.release());
+    }
+    return {};
 }
 
 void begin_log(const EtcdSettings& settings, const Plan& plan) {
