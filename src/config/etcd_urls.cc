@@ -28,10 +28,10 @@ Result<std::vector<EtcdUrl>> parse_etcd_urls(std::string_view setting, std::stri
 
 Result<std::vector<EtcdUrl>> parse_server_urls(std::string_view text) {
     std::vector<EtcdUrl> urls;
-    for (const std::string_view item : list_items(text)) {
+    for (const std::string_view item : nonempty_items(text)) {
         const std::optional<EtcdUrl> url = etcd_url_of(item);
-        if (!url && !item.empty()) return not_an_etcd_url(item);
-        if (url && std::ranges::count(urls, *url) == 0) urls.push_back(*url);
+        if (!url) return not_an_etcd_url(item);
+        if (std::ranges::count(urls, *url) == 0) urls.push_back(*url);
     }
     if (urls.empty()) return not_an_etcd_url(text);
     return urls;

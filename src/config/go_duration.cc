@@ -1,8 +1,9 @@
 #include "config/go_duration.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
+
+#include "config/setting_values.h"
 
 namespace kvbus {
 namespace {
@@ -23,20 +24,14 @@ std::optional<Duration> parse_go_duration(std::string_view text) {
     double total = 0;
     while (!text.empty()) {
         const std::size_t digits = text.find_first_not_of("0123456789.");
-        double number = 0;
-        const auto [end, error] =
-            std::from_chars(text.data(), text.data() + std::min(digits, text.size()), number);
-        if (error != std::errc{} || digits == std::string_view::npos || end != text.data() + digits)
-            return std::nullopt;
+        const auto number = leading_number<double>(text.substr(0, digits));
+        if (!number || !number->second.empty() || digits == text.npos) return std::nullopt;
         text.remove_prefix(digits);
 
         const std::string_view name = text.substr(0, text.find_first_of("0123456789."));
-        double factor = 0;
-        for (const Unit& unit : units) {
-            if (unit.name == name) factor = unit.nanoseconds;
-        }
-        if (factor == 0) return std::nullopt;
-        total += number * factor;
+        const Unit* unit = std::ranges::find(units, name, &Unit::name);
+        if (unit == std::end(units)) return std::nullopt;
+        total += number->first * unit->nanoseconds;
         text.remove_prefix(name.size());
     }
     if (total > nanoseconds_max) return std::nullopt;

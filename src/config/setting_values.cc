@@ -22,6 +22,18 @@ std::vector<std::string_view> list_items(std::string_view text) {
     return items;
 }
 
+std::vector<std::string> nonempty_items(std::string_view text) {
+    std::vector<std::string_view> items = list_items(text);
+    std::erase(items, std::string_view());
+    return {items.begin(), items.end()};
+}
+
+std::string variable_for_flag(std::string_view prefix, std::string_view flag) {
+    std::string name = std::string(prefix) + upper_case(flag);
+    std::ranges::replace(name, '-', '_');
+    return name;
+}
+
 Result<std::uint64_t> parse_bytes(const std::string& text) {
     const auto number = leading_number<std::uint64_t>(text);
     if (number && number->second.empty() && number->first < (std::uint64_t{1} << 62)) return number->first;

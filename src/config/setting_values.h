@@ -28,6 +28,10 @@ std::optional<std::pair<Number, std::string_view>> leading_number(std::string_vi
 
 // Splits the text at commas, and trims the whitespace around each item.
 [[nodiscard]] std::vector<std::string_view> list_items(std::string_view text);
+[[nodiscard]] std::vector<std::string> nonempty_items(std::string_view text);
+
+// Maps KVD_ and data-dir to KVD_DATA_DIR.
+[[nodiscard]] std::string variable_for_flag(std::string_view prefix, std::string_view flag);
 
 // "64MiB", "1.5GiB", or bytes, also as Helm prints them: 8.589934592e+09.
 [[nodiscard]] Result<std::uint64_t> parse_bytes(const std::string& text);

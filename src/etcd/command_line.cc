@@ -1,7 +1,6 @@
 #include "etcd/command_line.h"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdlib>
 #include <map>
 
@@ -63,9 +62,7 @@ using Origins = std::map<std::string, std::string>;
 Result<void> check_etcd_variables(const Arguments& flags) {
     for (const Setting& setting : setting_table()) {
         const std::string name(setting.name);
-        std::string variable = "ETCD_" + name;
-        for (char& letter : variable)
-            letter = letter == '-' ? '_' : static_cast<char>(std::toupper(letter));
+        std::string variable = variable_for_flag("ETCD_", name);
         const char* value = setting.is_flag_only ? nullptr : std::getenv(variable.c_str());
         if (value == nullptr || *value == '\0' || value == std::string_view("false") || flags.contains(name))
             continue;

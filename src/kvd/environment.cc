@@ -1,9 +1,9 @@
 #include "kvd/environment.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include "base/nearest_name.h"
+#include "config/setting_values.h"
 
 namespace kvbus::kvd {
 namespace {
@@ -13,10 +13,7 @@ constexpr std::string_view prefix = "KVD_";
 }  // namespace
 
 std::string variable_of(std::string_view flag) {
-    std::string name(prefix);
-    for (const char c : flag)
-        name += c == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-    return name;
+    return variable_for_flag(prefix, flag);
 }
 
 // Kubernetes: "Discovering services", environment variables. Docker: "Legacy container links".

@@ -8,9 +8,7 @@ namespace kvbus::kvd {
 Result<DiskHistorySettings> parse_disk_history(const std::string& setting,
                                                const std::string& skipped_prefixes) {
     using enum DiskHistorySettings::Mode;
-    DiskHistorySettings settings;
-    for (const std::string_view prefix : list_items(skipped_prefixes))
-        if (!prefix.empty()) settings.skipped_prefixes.emplace_back(prefix);
+    DiskHistorySettings settings{.skipped_prefixes = nonempty_items(skipped_prefixes)};
     if (setting == "auto") return settings;
     settings.mode = setting == "off" || setting == "false" ? off : on;
     if (settings.mode == off || setting == "on" || setting == "true") return settings;

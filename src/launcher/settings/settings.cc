@@ -138,11 +138,7 @@ std::int64_t EtcdSettings::number(std::string_view flag, std::int64_t otherwise)
 }
 
 std::vector<std::string> EtcdSettings::items(std::string_view flag) const {
-    const std::string list = text(flag);
-    std::vector<std::string> found;
-    for (const std::string_view item : list_items(list))
-        if (!item.empty()) found.emplace_back(item);
-    return found;
+    return nonempty_items(text(flag));
 }
 
 Result<std::vector<EtcdUrl>> EtcdSettings::urls(std::string_view flag, std::string_view otherwise) const {

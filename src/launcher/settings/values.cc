@@ -1,7 +1,6 @@
 #include "launcher/settings/values.h"
 
 #include <cctype>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 
@@ -39,9 +38,7 @@ std::optional<std::int64_t> go_integer(std::string digits) {
         base = letter == 'x' ? 16 : letter == 'b' ? 2 : 8;
         digits.erase(0, base != 8 || letter == 'o' ? 2 : 1);
     }
-    std::int64_t number = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number, base);
-    return error == std::errc{} && *end == '\0' ? std::optional(number) : std::nullopt;
+    return parse_whole<std::int64_t>(digits, base);
 }
 
 // Helm prints large numbers as 8.589934592e+09, which etcd's YAML reader takes.
