@@ -55,9 +55,6 @@ std::string own_endpoint(const Settings& node) {
     return "tcp://127.0.0.1:4370";
 }
 
-// Maps the name of each setting in the file to its position there.
-using Origins = std::map<std::string, std::string>;
-
 // kvetcd does not read etcd's variables. Ignoring one that restricts clients would leave the port open.
 Result<void> check_etcd_variables(const Arguments& flags) {
     for (const Setting& setting : setting_table()) {
@@ -73,33 +70,6 @@ Result<void> check_etcd_variables(const Arguments& flags) {
         log_warn(variable);
     }
     return {};
-}
-
-Result<std::pair<Arguments, Origins>> with_file(Arguments flags) {
-    Origins origins;
-    SettingsFile file;
-    if (flags.contains("config")) {
-        auto read = read_settings_file(flags["config"]);
-        if (!read) return invalid_input("--config: " + read.error().message);
-        file = std::move(*read);
-    }
-    if (text_in(file.node, "serve-etcd") == "true" && !flags.contains("listen-client-urls"))
-        return invalid_input(file.node.at("serve-etcd").place +
-                             ": kvd serves the section [etcd] itself; disable kvetcd, or remove serve-etcd");
-    for (const auto& [name, value] : file.etcd.value_or(Settings{})) {
-        const Setting* setting = find_setting(name);
-        if (setting == nullptr || setting->is_flag_only)
-            return invalid_input(value.place + ": [etcd] has no key '" + name + "'" +
-                                 (setting == nullptr ? did_you_mean(name) : ""));
-        if (!value.text) return value.text.error();
-        if (flags.emplace(name, *value.text).second) origins[name] = value.place;
-    }
-    for (const char* name : {"max-request-bytes", "election-timeout", "log-level"})
-        if (const std::string text = text_in(file.node, name); !text.empty()) flags.emplace(name, text);
-    if (const Result<void> read = check_etcd_variables(flags); !read) return read.error();
-    flags.insert(
-        {{"kvbus-endpoints", own_endpoint(file.node)}, {"gateway-key", find_gateway_key(flags["config"])}});
-    return std::pair(std::move(flags), std::move(origins));
 }
 
 }  // namespace
@@ -130,15 +100,37 @@ Result<Arguments> parse_flags(const std::vector<std::string>& words) {
     return invalid_input("unknown flag " + flag + did_you_mean(flag));
 }
 
-Result<Options> options_from(const Arguments& given) {
-    auto merged = with_file(given);
-    if (!merged) return merged.error();
-    Flags flags;
-    for (const auto& argument : merged->first)
+Result<Options> options_from(Arguments flags) {
+    std::map<std::string, std::string> origins;  // FILE:LINE, of the settings from the file
+    SettingsFile file;
+    if (flags.contains("config")) {
+        auto read = read_settings_file(flags["config"]);
+        if (!read) return invalid_input("--config: " + read.error().message);
+        file = std::move(*read);
+    }
+    if (text_in(file.node, "serve-etcd") == "true" && !flags.contains("listen-client-urls"))
+        return invalid_input(file.node.at("serve-etcd").place +
+                             ": kvd serves the section [etcd] itself; disable kvetcd, or remove serve-etcd");
+    for (const auto& [name, value] : file.etcd.value_or(Settings{})) {
+        const Setting* setting = find_setting(name);
+        if (setting == nullptr || setting->is_flag_only)
+            return invalid_input(value.place + ": [etcd] has no key '" + name + "'" +
+                                 (setting == nullptr ? did_you_mean(name) : ""));
+        if (!value.text) return value.text.error();
+        if (flags.emplace(name, *value.text).second) origins[name] = value.place;
+    }
+    for (const char* name : {"max-request-bytes", "election-timeout", "log-level"})
+        if (const std::string text = text_in(file.node, name); !text.empty()) flags.emplace(name, text);
+    if (const Result<void> read = check_etcd_variables(flags); !read) return read.error();
+    flags.insert(
+        {{"kvbus-endpoints", own_endpoint(file.node)}, {"gateway-key", find_gateway_key(flags["config"])}});
+
+    Flags typed;
+    for (const auto& argument : flags)
         if (const auto& field = find_setting(argument.first)->field)
-            std::visit([&](auto member) { flags.*member = argument.second; }, *field);
-    auto options = check_options(flags);
-    if (!options) return located(options.error(), merged->second);
+            std::visit([&](auto member) { typed.*member = argument.second; }, *field);
+    auto options = check_options(typed);
+    if (!options) return located(options.error(), origins);
     return options;
 }
 

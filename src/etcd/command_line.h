@@ -14,7 +14,7 @@ using Arguments = std::map<std::string, std::string>;  // by flag name, without 
 // Both functions fail with invalid_argument, whose message names the setting and the remedy.
 [[nodiscard]] Result<Arguments> parse_flags(const std::vector<std::string>& words);
 // Reads the file of --config, and looks for the gateway's key.
-[[nodiscard]] Result<Options> options_from(const Arguments& flags);
+[[nodiscard]] Result<Options> options_from(Arguments flags);
 
 [[nodiscard]] std::string usage();
 

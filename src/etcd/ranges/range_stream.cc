@@ -45,8 +45,8 @@ class RangeStream final : public Handler {
         if (!revision_) revision_ = page->header.revision;
         hold_.narrow(revision_, revision_);
         if (!page->kvs.empty()) hold_.skip_to(page->kvs.back().key);
-        call_.admission().note_kept_size(
-            0);  // The connection's other reads need not wait for this stream's reader.
+        // The connection's other reads need not wait for this stream's reader.
+        call_.admission().note_kept_size(0);
         pacer_.note_output();
         send(page->kvs);
         if (pages_.is_done()) return end({});
