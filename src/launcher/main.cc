@@ -85,7 +85,7 @@ void warn_of_overridden(const kvd::GivenSettings& given) {
     if (!native) return;
     for (const auto& [name, origin] : native->settings.origins) {
         const kvd::FlagText* flag = kvd::find_flag(name);
-        if (flag == nullptr || !given.origins.contains(name)) continue;
+        if (!given.origins.contains(name)) continue;
         if (const std::string value = flag->text_in(given.flags);
             value != flag->text_in(native->settings.flags))
             log_warn(std::string(origin).append(" has no effect: ").append(name).append(" is " + value) +

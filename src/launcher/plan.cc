@@ -92,8 +92,6 @@ class Planner {
         if (advertised->empty()) *advertised = *listen;
         std::ranges::transform(*advertised, advertised->begin(), reachable);
         listen->insert(listen->end(), by_http->begin(), by_http->end());
-        has_client_tls_ = std::ranges::any_of(*listen, &EtcdUrl::has_tls);
-        has_metrics_tls_ = std::ranges::any_of(*metrics, &EtcdUrl::has_tls);
         set(flags_.api.listen_client_urls, distinct(*listen));
         if (!metrics->empty()) set(flags_.api.listen_metrics_urls, distinct(*metrics));
         set(flags_.advertise_etcd, distinct(*advertised));
@@ -101,20 +99,21 @@ class Planner {
     }
 
     Result<void> add_client_tls() {
+        const bool has_tls = std::ranges::any_of(*flags_.api.listen_client_urls, &EtcdUrl::has_tls) ||
+                             std::ranges::any_of(*flags_.api.listen_metrics_urls, &EtcdUrl::has_tls);
         const std::string_view asked = settings_.first_given(
             {"client-cert-auth", "trusted-ca-file", "client-crl-file", "client-cert-allowed-hostname"});
-        if (!asked.empty() && !has_client_tls_ && !has_metrics_tls_)
+        if (!asked.empty() && !has_tls)
             return settings_.error(asked,
                                    "would have no effect, since no client URL begins with https://; change "
                                    "the URLs, or remove it");
-        if (!has_client_tls_ && !has_metrics_tls_ &&
-            !settings_.first_given({"cert-file", "key-file", "auto-tls"}).empty())
+        if (!has_tls && !settings_.first_given({"cert-file", "key-file", "auto-tls"}).empty())
             plan_.warnings.emplace_back(
                 "the server certificate is not used, since no client URL begins with https://");
         for (const std::string_view flag : {"cert-file", "key-file", "trusted-ca-file", "client-cert-auth",
                                             "client-crl-file", "client-cert-allowed-hostname", "auto-tls",
                                             "cipher-suites", "tls-min-version", "tls-max-version"})
-            if (has_client_tls_ || has_metrics_tls_) pass_on(flag);
+            if (has_tls) pass_on(flag);
         for (const std::string_view flag : {"tls-min-version", "tls-max-version"})
             if (!parse_tls_version(settings_.text(flag, "TLS1.2")))
                 return settings_.error(flag, "must be TLS1.2 or TLS1.3");
@@ -256,8 +255,6 @@ class Planner {
     const DirectoryState& directory_;
     Plan plan_;
     kvd::Flags& flags_ = plan_.member.flags;
-    bool has_client_tls_ = false;
-    bool has_metrics_tls_ = false;
 };
 
 }  // namespace

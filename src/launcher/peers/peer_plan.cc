@@ -178,7 +178,7 @@ class PeerPlanner {
             return settings_.error(check,
                                    "would have no effect, since the peer URLs begin with http://; change "
                                    "them to https, or remove it");
-        if (!std::ranges::all_of(plan_.peers.listen, &EtcdUrl::has_tls))
+        if (!listens_only_with_tls())
             plan_.warnings.emplace_back(
                 "the peer certificates protect nothing until all peer URLs begin with https://");
         if (!check.empty() && !settings_.has("peer-trusted-ca-file"))
