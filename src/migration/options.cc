@@ -8,6 +8,7 @@
 
 #include "base/invalid_input.h"
 #include "base/saved_text.h"
+#include "base/text.h"
 #include "base/version.h"
 #include "config/go_duration.h"
 #include "config/setting_values.h"
@@ -74,12 +75,10 @@ void declare_flags(CLI::App& app, Flags& flags) {
 Result<std::vector<EtcdUrl>> etcd_urls_of(const Flags& flags) {
     const bool has_tls_files = !flags.tls.ca.empty() || !flags.tls.certificate.empty();
     const std::string_view scheme = has_tls_files ? "https://" : "http://";
-    std::string list;
-    for (const std::string_view item : list_items(flags.from)) {
-        const bool has_scheme = item.find("://") != item.npos;
-        list.append(list.empty() ? "" : ",").append(has_scheme ? "" : scheme).append(item);
-    }
-    return parse_etcd_urls("--from", list);
+    const auto with_scheme = [&](std::string_view url) {
+        return std::string(url.find("://") == url.npos ? scheme : "").append(url);
+    };
+    return parse_etcd_urls("--from", joined_by(list_items(flags.from), ",", with_scheme));
 }
 
 Result<std::string> first_line_of(const std::string& path) {
@@ -120,9 +119,8 @@ Result<ClientOptions> target_of(const Flags& flags) {
                        : " is neither the data directory of a running kvbus-etcd, nor an endpoint such as "
                          "tcp://127.0.0.1:4370"));
         target.endpoints = {sockets.url_of(wire::root_socket)};
-    } else if (!flags.to.empty()) {
-        for (const std::string_view endpoint : list_items(flags.to))
-            target.endpoints.emplace_back(endpoint);
+    } else {
+        target.endpoints = *parse_list(flags.to);
     }
     target.stay_on_endpoints = !target.endpoints.empty() && target.endpoints.front().starts_with("ipc:");
     // ZeroMQ's handshake with keys takes five round trips.
@@ -130,19 +128,8 @@ Result<ClientOptions> target_of(const Flags& flags) {
     return target;
 }
 
-Result<void> read_overrides(const Flags& flags, Options& options) {
-    options.allows_fewer_voters = flags.allows_fewer_voters;
-    for (const std::string_view member : list_items(flags.assumed_stopped))
-        if (!member.empty()) options.assumed_stopped.emplace(member);
-    if (flags.skipped_urls.empty()) return {};
-    Result<std::vector<EtcdUrl>> urls = parse_etcd_urls("--skip-client-urls", flags.skipped_urls);
-    if (!urls) return urls.error();
-    options.skipped_urls = std::move(*urls);
-    return {};
-}
-
 Result<Options> options_of(const Flags& flags) {
-    Options options{.stop_command = flags.stop_command};
+    Options options{.stop_command = flags.stop_command, .allows_fewer_voters = flags.allows_fewer_voters};
     if (flags.cuts_over) options.mode = Mode::cutover;
     if (flags.is_dry_run) options.mode = Mode::dry_run;
     if (flags.opens_without_etcd) options.mode = Mode::open_without_etcd;
@@ -163,7 +150,12 @@ Result<Options> options_of(const Flags& flags) {
     if (!tls) return tls.error();
     options.tls = std::move(*tls);
     if (const Result<void> read = read_user(flags, options); !read) return read.error();
-    if (const Result<void> read = read_overrides(flags, options); !read) return read.error();
+    for (const std::string& member : nonempty_items(flags.assumed_stopped))
+        options.assumed_stopped.insert(member);
+    if (flags.skipped_urls.empty()) return options;
+    Result<std::vector<EtcdUrl>> skipped = parse_etcd_urls("--skip-client-urls", flags.skipped_urls);
+    if (!skipped) return skipped.error();
+    options.skipped_urls = std::move(*skipped);
     return options;
 }
 
