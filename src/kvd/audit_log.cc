@@ -1,8 +1,5 @@
 #include "kvd/audit_log.h"
 
-#include <cerrno>
-#include <system_error>
-
 #include <fcntl.h>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -11,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/write_within.h"
+#include "net/descriptor.h"
 
 namespace kvbus::kvd {
 
@@ -57,8 +55,7 @@ Result<std::unique_ptr<AuditLog>> AuditLog::open(const std::string& path, const 
     log->path_ = path;
     const int fd = log->fd_ = open_to_append(path);
     if (fd < 0)
-        return Error{Code::invalid_argument, "--audit-file: cannot open " + path + ": " +
-                                                 std::generic_category().message(errno) +
+        return Error{Code::invalid_argument, "--audit-file: " + system_failure("open " + path).message +
                                                  "; name a file in a directory that kvd may write"};
     const auto lost_line = [node](std::uint64_t lost) {
         const node::AuditRecord gap{
@@ -75,11 +72,9 @@ AuditLog::~AuditLog() {
 
 void AuditLog::reopen() {
     if (!file_) return;
-    const int fd = open_to_append(path_);
-    if (fd < 0 || dup3(fd, fd_, O_CLOEXEC) < 0)
-        log_error("audit lines still go to the former file: cannot open " + path_ + ": " +
-                  std::generic_category().message(errno));
-    if (fd >= 0) close(fd);
+    const Descriptor file(open_to_append(path_));
+    if (!file || dup3(file.fd(), fd_, O_CLOEXEC) < 0)
+        log_error("audit lines still go to the former file: " + system_failure("open " + path_).message);
 }
 
 void AuditLog::write(const node::AuditRecord& record) {
