@@ -41,9 +41,9 @@ pb::StatusReply status_reply(const wire::NodeStatus& status, std::uint64_t quota
 }
 
 template <class Use>
-void ask_own_node(Call& call, Client& client, const Use& use) {
+void ask_own_node(Call& call, const Use& use) {
     ClusterView& cluster = call.gateway().cluster;
-    client::full_status_async(client, cluster.own_endpoint(),
+    client::full_status_async(call.gateway().client, cluster.own_endpoint(),
                               call.on_result([&call, &cluster, use](Result<wire::NodeStatus>& status) {
                                   if (!status) return call.fail(status.error());
                                   cluster.note(*status);
@@ -123,7 +123,7 @@ class HealthWatch final : public Handler {
 }  // namespace
 
 void node_status(Call& call, pb::Empty& /*request*/) {
-    ask_own_node(call, call.gateway().client, [&call](const wire::NodeStatus& status) {
+    ask_own_node(call, [&call](const wire::NodeStatus& status) {
         pb::StatusReply reply = status_reply(status, call.gateway().options.quota_bytes);
         reply.mutable_header()->set_revision(
             signed_of(std::max(status.header.revision, call.gateway().shared.highest_revision_sent())));
@@ -146,8 +146,7 @@ void alarm(Call& call, pb::AlarmRequest& request) {
         });
     const auto list = std::make_shared<AlarmList>(AlarmList{call, request.alarm()});
     if (call.gateway().options.reaches_one_node())
-        return ask_own_node(call, call.gateway().client,
-                            [list](const wire::NodeStatus& own) { list->answer_from(own); });
+        return ask_own_node(call, [list](const wire::NodeStatus& own) { list->answer_from(own); });
     call.gateway().client.members_async(call.on_result([list](const Result<MemberList>& members) {
         if (!members) return list->call.fail(members.error());
         AlarmList::ask(list, members->members);
