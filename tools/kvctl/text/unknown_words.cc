@@ -22,14 +22,11 @@ constexpr WordAdvice etcdctl_words[] = {
      "members defragment their memory continuously; kvctl defrag returns the rest at once"},
     {" disarm ", "alarms go by themselves when their cause is gone; kvctl alarm list names it"},
 
-    {" -d --discovery-srv --discovery-srv-name ",
-     "kvbus reads no SRV records: name the members with --endpoints"},
     {" make-mirror migrate ", "keys are copied with kvctl export and kvctl import"},
     {" datascale ", "kvbench measures this"},
     {" --auto-compact ", "the members compact by themselves, see kvd --history-bytes"},
     {" --name --initial-cluster --initial-cluster-token --initial-advertise-peer-urls ",
      "names and addresses are settings of kvd, also after snapshot restore"},
-    {" --skip-hash-check ", "a backup is always verified"},
     {" --wal-dir ", "the log is in --data-dir"},
 };
 
