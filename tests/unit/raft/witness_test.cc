@@ -83,7 +83,8 @@ class BesideWitness : public ::testing::Test {
             for (const auto& sent : node.sent<WitnessRequest>())
                 records.push_back(sent.body.record);
             EXPECT_THAT(node.sent<Append>(three), IsEmpty());
-            const std::uint64_t round = node.sent<Heartbeat>(three).back().body.round;
+            const auto heartbeats = node.sent<Heartbeat>(three);
+            const std::uint64_t round = heartbeats.at(heartbeats.size() - 1).body.round;
             for (const NodeId peer : answering)
                 node.ask(peer, node.term(),
                          HeartbeatReply{round, peer == three ? Index{} : node.status().last});
