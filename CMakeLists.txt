@@ -36,6 +36,12 @@ add_compile_options(-fdebug-prefix-map=${PROJECT_SOURCE_DIR}=. -fmacro-prefix-ma
 
 if(NOT KVBUS_CLIENT_ONLY)
   include(GNUInstallDirs)
+  foreach(package CLI11 fmt nlohmann_json PkgConfig)  # Libraries with one user are found in its folder.
+    find_package(${package} REQUIRED)
+  endforeach()
+  find_package(OpenSSL 3 REQUIRED)
+  pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
+  pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 endif()
 find_package(Threads REQUIRED)
 

@@ -1,5 +1,3 @@
-find_package(fmt REQUIRED)
-
 foreach(file look.css status.css live.js)
   string(MAKE_C_IDENTIFIER ${file} name)
   file(READ page/${file} ${name})

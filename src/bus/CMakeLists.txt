@@ -1,4 +1,3 @@
-find_package(fmt REQUIRED)
 kvbus_library(bus
   SOURCES client_endpoint.cc connect_probe.cc connections.cc interpose/accept_limiter.cc envelope.cc interpose/hang_ups.cc
           interpose/write_interest.cc

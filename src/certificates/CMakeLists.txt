@@ -1,5 +1,3 @@
-find_package(OpenSSL 3 REQUIRED)
-
 kvbus_library(certificates
   SOURCES chain_rules.cc names.cc paths.cc revocation_lists.cc verifier.cc
   DEPENDS kvbus_base

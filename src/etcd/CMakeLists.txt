@@ -1,12 +1,6 @@
-find_package(CLI11 REQUIRED)
-find_package(fmt REQUIRED)
 find_path(BEAST_INCLUDE_DIR boost/beast/http/parser.hpp REQUIRED)
-find_package(OpenSSL 3 REQUIRED)
 find_package(Protobuf REQUIRED)
-find_package(PkgConfig REQUIRED)
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
-pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
-pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 
 # These parsers read untrusted bytes, and are a separate library so that they can be fuzzed alone.
 kvbus_library(etcd_http

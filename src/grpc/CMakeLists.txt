@@ -1,7 +1,3 @@
-find_package(OpenSSL 3 REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
-
 kvbus_library(grpc
   SOURCES connection.cc dial.cc transport.cc
   DEPENDS kvbus_certificates kvbus_interruption kvbus_wire

@@ -1,5 +1,3 @@
-find_package(fmt REQUIRED)
-find_package(PkgConfig REQUIRED)
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
 
 # kvetcd and kvctl need no libmicrohttpd.

@@ -1,9 +1,3 @@
-find_package(CLI11 REQUIRED)
-find_package(fmt REQUIRED)
-find_package(nlohmann_json REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
-
 kvbus_library(kvd
   SOURCES audit_log.cc command_line.cc config.cc dev.cc environment.cc given_settings.cc
           huge_pages.cc join.cc keys.cc node_config.cc process_id.cc recover.cc

@@ -1,5 +1,3 @@
-find_package(nlohmann_json REQUIRED)
-find_package(PkgConfig REQUIRED)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 
 kvbus_library(launcher

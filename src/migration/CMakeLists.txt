@@ -1,6 +1,3 @@
-find_package(CLI11 REQUIRED)
-find_package(fmt REQUIRED)
-
 kvbus_library(migration
   SOURCES comparison.cc cutover.cc fence.cc follower.cc leases.cc migration.cc options.cc
           preflight.cc stopping.cc target.cc users.cc

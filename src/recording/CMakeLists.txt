@@ -1,6 +1,3 @@
-find_package(fmt REQUIRED)
-find_package(nlohmann_json REQUIRED)
-
 # It links no other folder, so that it fits both the simulated and the release build.
 kvbus_library(recording
   SOURCES link_sentences.cc narrator.cc output.cc tail.cc

@@ -2,8 +2,6 @@ find_package(RocksDB REQUIRED)
 if(RocksDB_VERSION VERSION_LESS 7.8)
   message(FATAL_ERROR "kvbus needs RocksDB 7.8 or later, and found ${RocksDB_VERSION}")
 endif()
-find_package(fmt REQUIRED)
-find_package(PkgConfig REQUIRED)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 # What needs no database: kvctl restores backups with it.

@@ -1,7 +1,4 @@
-find_package(CLI11 REQUIRED)
 find_package(OpenSSL REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 
 add_executable(fleetload fleetload/grpc.cc fleetload/main.cc fleetload/native.cc)
 target_link_libraries(fleetload PRIVATE kvbus_process kvbus_wire CLI11::CLI11 OpenSSL::SSL PkgConfig::NGHTTP2)

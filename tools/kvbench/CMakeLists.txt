@@ -1,6 +1,3 @@
-find_package(CLI11 REQUIRED)
-find_package(fmt REQUIRED)
-
 # The load generator, which `kvctl check perf` and tests/unit/kvbench use too.
 kvbus_library(kvbench
   SOURCES closed_loop.cc connection.cc leases.cc load.cc meter.cc open_loop.cc schedule.cc timeline.cc watchers.cc

@@ -1,6 +1,3 @@
-find_package(CLI11 REQUIRED GLOBAL)  # for tests/unit/kvctl too
-find_package(nlohmann_json REQUIRED)
-find_package(PkgConfig REQUIRED)
 pkg_check_modules(libedit REQUIRED IMPORTED_TARGET libedit)
 
 # All but main, which tests/unit/kvctl uses too.

@@ -1,6 +1,4 @@
 # The sandbox. It links no simulator: each run is a kvsim of its own, which stands beside it.
-find_package(CLI11 REQUIRED)
-find_package(fmt REQUIRED)
 
 file(GLOB built_in CONFIGURE_DEPENDS page/* lessons/*.story broken/*.story
      ${PROJECT_SOURCE_DIR}/src/admin/page/look.css ${PROJECT_SOURCE_DIR}/tests/sim/plans/*.plan)

@@ -1,6 +1,4 @@
 # A call from its socket to the state machine: deadlines, overload, interruptions, and who calls.
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 add_executable(overload_load overload/load/etcd.cc overload/load/main.cc overload/load/native.cc)
 target_include_directories(overload_load PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(overload_load PRIVATE kvbus_client kvbus_base PkgConfig::NGHTTP2)
