@@ -36,7 +36,7 @@ std::string holds_etcds_data(const fs::path& dir, const std::optional<Error>& ob
            shell_word(dir / "member") + " etcd-member\n" + "  kvctl snapshot restore etcd.kvb --data-dir " +
            shell_word(dir / node_name) + "\n" +
            "All members must restore the same etcd.kvb, and start with the same initial-cluster; see "
-           "KVBUS-ETCD.md";
+           "MIGRATION.md";
 }
 
 std::optional<Revision> revision_of_database(const fs::path& path) {
