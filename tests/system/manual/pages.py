@@ -1,4 +1,4 @@
-"""Reads the manual: its headings, and the commands of its `console` blocks and blocks of settings."""
+"""Reads the manual: its headings, its commands, and the changes of files that it asks for."""
 import dataclasses
 import re
 import shlex
@@ -6,6 +6,9 @@ import textwrap
 from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[3]
+QUOTED = r"`[^`]+`(?: and `[^`]+`)*"
+# "set `LINE` in `FILE` on n1", or "remove `NAME` from `FILE` on all members". Without a host, the file is the workstation's.
+EDIT = rf"\b(?:[Ss]et|[Rr]emove) ({QUOTED}) (?:in|from) (?=`[^`]*[./])({QUOTED})(?: on (all|n\d))?"
 
 
 @dataclasses.dataclass
@@ -29,30 +32,62 @@ def sections_of(page):
     return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-"): text for title, text in zip(parts[1::2], parts[2::2])}
 
 
-def setting_command(block):
-    """A block of settings begins with `# HOST: FILE`. Its lines go to the top of that file, and replace those of the same names."""
-    header, *lines = textwrap.dedent(block).splitlines()
-    host, file = re.fullmatch(r"# (all|n\d): (\S+)", header).groups()
-    names = "|".join(re.match(r"[\w-]+", line)[0] for line in lines)
-    script = f"touch {file}; kept=$(sed -E '/^({names}) *=/d' {file}); printf '%s\\n' {shlex.join(lines)} \"$kept\" > {file}"
-    return Command("kvd" if file.endswith(".toml") else "kvbus-etcd", f"{host}#", script, [], False)
+def edit_command(program, host, file, lines):
+    """Does an editor's work. A line replaces that of the same name, a bare name only removes it, and `[NAME]` selects a section."""
+    script, place = [f"test -s {file} || echo > {file}"], "1i"
+    for line in filter(None, lines):
+        if line.startswith("["):
+            script.append(f"grep -qxF '{line}' {file} || echo '{line}' >> {file}")
+            place = f"/^{re.escape(line)}/a"
+            continue
+        script.append(f"sed -i '/^{line.partition('=')[0].strip()} *=/d' {file}")
+        if "=" in line:
+            script.append(f"sed -i {shlex.quote(f'{place} {line}')} {file}")
+    return Command(program, f"{host}#" if host else "$", "\n".join(script), [], False)
+
+
+def edits_in_prose(program, prose):
+    for lines, files, host in re.findall(EDIT, prose):
+        for file in files.split("`")[1::2]:
+            for name in ("n1", "n2", "n3") if "NAME" in file else ("NAME",):
+                yield edit_command(program, host, file.replace("NAME", name), lines.replace("NAME", name).split("`")[1::2])
+
+
+def edits_in_block(program, lines):
+    """The settings of each file follow a line `# HOST: FILE`."""
+    parts = re.split(r"(?m)^# (all|n\d): (\S+)\n", "\n".join(lines))
+    return [edit_command(program, host, file, text.splitlines()) for host, file, text in zip(parts[1::3], parts[2::3], parts[3::3])]
+
+
+def typed_commands(program, prose, lines):
+    commands = []
+    for number, line in enumerate(lines):
+        if typed := re.match(r"(\$|all#|each#|n\d#) (.*)", line):
+            is_check = bool(re.search(r"(?i)\b(check|wait)\b", prose)) and "systemctl" not in "".join(lines[number:])
+            commands.append(Command(program, *typed.groups(), [], is_check))
+        else:
+            commands[-1].expected.append(line)
+    return commands
 
 
 def commands_in(section):
-    commands = []
-    parts = re.split(r"(?s)```(console\n|(?:ini|toml)\n(?= *# (?:all|n\d): ))(.*?) *```", section)
-    for prose, kind, block in zip(parts[::3], parts[1::3], parts[2::3]):
-        if kind != "console\n":
-            commands.append(setting_command(block))
+    """A program's part begins with "**With `PROGRAM`", and ends at the next such part, list item or unindented paragraph."""
+    commands, program, prose = [], None, ""
+    for piece in re.split(r"(?ms)(^ *```\w+\n.*?```)|\n\n|\n(?=\d+\. |- )", section):
+        if not piece or piece.isspace():
             continue
-        step = re.split(r"\n\n|\n\d+\. ", prose.strip())[-1]
-        lines = textwrap.dedent(block).replace("\\\n", "").splitlines()
-        for number, line in enumerate(lines):
-            if typed := re.match(r"(?:\((kvd|kvbus-etcd)\) )?(\$|all#|each#|n\d#) (.*)", line):
-                is_check = bool(re.search(r"(?i)\b(check|wait)\b", step)) and "systemctl" not in "".join(lines[number:])
-                commands.append(Command(*typed.groups(), [], is_check))
-            else:
-                commands[-1].expected.append(line)
+        first, *lines = textwrap.dedent(piece).replace("\\\n", "").splitlines()
+        if first == "```console":
+            commands += typed_commands(program, prose, lines[:-1])
+        elif first.startswith("```"):
+            commands += edits_in_block(program, lines[:-1])
+        else:
+            prose = piece
+            if part := re.search(r"\*\*With `(kvd|kvbus-etcd)`", prose):
+                program = part[1]
+            elif not prose.startswith(" "):
+                program = None
+            commands += edits_in_prose(program, prose)
     return commands
 
 

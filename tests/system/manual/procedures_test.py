@@ -1,5 +1,6 @@
 """Runs the commands of the manual as written, and compares their output with the pages."""
 import re
+import shlex
 import shutil
 import subprocess
 import tempfile
@@ -12,7 +13,10 @@ from manual.hosts import Hosts
 from manual.pages import SOURCE, procedures
 
 INSTALL, BOOTSTRAP, REPLACE_BINARY = "install-the-debian-package", "bootstrap-three-members", "install-it-under-the-name-etcd"
-PLACEHOLDERS = {"BACKUP_FILE": "today.kvb", "TIME": "$(date -Iseconds -d 1sec)", "NUMBER": r"$(kvctl user get root | grep -m1 -oP '^Key \K\d+')"}
+PLACEHOLDERS = {"BACKUP_FILE": "today.kvb", "TIME": "$(date -Iseconds -d 1sec)"}
+# Placeholders whose values the reader copies from the output of an earlier command.
+COPIED = {"NUMBER": r"(?m)^Key (\d+)", "NEW_KEY": r'next-server-key = "(.+)"', "FINGERPRINT": r'replace-keys = "(\w+)"'}
+MAY_ASK_FOR_PASSWORD = r"user (add|passwd) |--user "
 # One self-signed certificate stands for kubeadm's CA, its servers and its client.
 MAKE_PKI = """mkdir -p pki/etcd; cd pki
 openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=etcd -addext subjectAltName=IP:10.0.0.1,IP:10.0.0.2,IP:10.0.0.3 -keyout apiserver-etcd-client.key -out etcd/ca.crt
@@ -32,6 +36,7 @@ class Reader(unittest.TestCase):
 
     def boot(self, members, *files):
         self.hosts, self.exports = Hosts(self, members, [self.dir / "kvbus.deb", DEBIANS / "etcdctl", *files]), ""
+        self.values = PLACEHOLDERS | self.placeholders | {"PASSWORD": "first-secret"}
         self.sh(0, "mv etcdctl /usr/bin")
 
     def boot_and_install(self, members, *files):
@@ -53,12 +58,13 @@ class Reader(unittest.TestCase):
         """The variant's settings come before the procedure starts a member, and its commands after the procedure."""
         steps, additions = procedures()[procedure], procedures()[variant]
         start = next(number for number, step in enumerate(steps) if "systemctl enable" in step.text)
-        settings = [step for step in additions if step.prompt != "$"]
+        settings = [step for step in additions if step.prompt != "$" or step.text.startswith("export ")]
         for command in [*steps[:start], *settings, *steps[start:], *(step for step in additions if step not in settings)]:
             self.type_at_prompt(command, edits=edits)
 
     def type_at_prompt(self, command, everywhere=(1, 2, 3), edits=None):
         for old, new in (edits or {}).items():
+            command.prompt = command.prompt.replace(old, new)
             command.text = command.text.replace(old, new)
             command.expected = [line.replace(old, new) for line in command.expected]
         if command.program in (None, self.program):
@@ -66,10 +72,12 @@ class Reader(unittest.TestCase):
                 self.type(host, command)
 
     def type(self, host, command):
-        values, results = PLACEHOLDERS | self.placeholders | {"NAME": f"n{host}", "ADDRESS": f"10.0.0.{host}"}, []
+        values, results = self.values | {"NAME": f"n{host}", "ADDRESS": f"10.0.0.{host}"}, []
         script = (self.exports if host == 0 else "") + re.sub(r"\w+", lambda word: values.get(word[0], word[0]), command.text)
         if command.text.startswith("export "):
             self.exports = script + "\n"
+        if re.search(MAY_ASK_FOR_PASSWORD, command.text):
+            script = shlex.join(["terminal", values["PASSWORD"], script])
         if is_job := script.endswith("&"):
             self.sh(host, f"exec >job.out 2>&1\n{script}")
             script = "cat job.out"
@@ -85,6 +93,7 @@ class Reader(unittest.TestCase):
             wait_for(passes, report)
         elif not passes():
             self.fail(report())
+        self.values |= {name: found[1] for name, pattern in COPIED.items() if (found := re.search(pattern, results[1]))}
 
 
 class BothPrograms:
@@ -95,10 +104,13 @@ class BothPrograms:
         self.sh(1, "until grep -rq overwritten /var/lib/kvbus-archive; do sleep 0.1; done")
         self.follow("point-in-time-recovery")
         self.sh(1, "grep -q overwritten moment.kvb")
-        self.follow("restore-a-backup", "replace-a-lost-or-damaged-disk", "repair-data-corruption")
+        self.follow("restore-a-backup", "replace-a-lost-or-damaged-disk")
+        self.follow("add-a-member", edits={",n4=http://10.0.0.4:2380": "", "n4": "n2", "10.0.0.4": "10.0.0.2"})
+        self.follow("repair-data-corruption")
         for host in (2, 3):
             self.sh(host, f"systemctl stop {self.placeholders['UNIT']}")
         self.follow("recover-from-quorum-loss")
+        self.sh(1, "! grep -s FORCE_NEW_CLUSTER /etc/default/etcd")
 
     def test_monitoring_and_members(self):
         self.boot_and_install(4)
@@ -142,7 +154,10 @@ class Kvd(BothPrograms, Reader):
     def test_users_and_rotation(self):
         self.boot_and_install(3)
         self.follow(BOOTSTRAP, "add-a-user-and-a-role", "passwords-and-token-expiry", "rotate-a-users-credential", "rotate-a-members-credential",
-                    "rotate-the-clusters-credential", "recover-from-a-lost-root-credential", "replace-all-credentials-of-members-and-root", "serve-etcds-api-from-kvd")
+                    "rotate-the-clusters-credential", "recover-from-a-lost-root-credential")
+        self.assertEqual(self.sh(0, "kvctl user get root | grep -c ^Key"), "1\n")
+        self.sh(0, "! grep ^next-server-key alice-2.key")
+        self.follow("replace-all-credentials-of-members-and-root", "serve-etcds-api-from-kvd")
 
     def test_upgrade_and_enabling_authentication(self):
         previous = BUILD / "previous/build/bin/kvd"
@@ -157,9 +172,10 @@ class Kvd(BothPrograms, Reader):
             self.sh(host, "systemctl start --no-block kvd")
         self.exports = "export KVCTL_ENDPOINTS=10.0.0.1:4370,10.0.0.2:4370,10.0.0.3:4370\n"
         self.sh(0, self.exports + "kvctl --dial-timeout 30s --command-timeout 30s put greeting hello")
-        self.follow("rolling-upgrade")
+        self.follow("take-a-backup", "rolling-upgrade")
         self.exports = ""
         self.follow("add-key-files-to-a-running-cluster")
+        self.sh(1, "! grep ^listen-plain /etc/kvbus/kvd.toml")
         self.assertEqual(self.sh(0, "kvctl get greeting --print-value-only"), "hello\n")
 
 
@@ -187,9 +203,19 @@ class KvbusEtcd(BothPrograms, Reader):
         for host in (1, 2, 3):
             self.sh(host, "mv kvbus-etcd kvd kvetcd /usr/bin && sed -i '/^Package: kvbus$/,/^$/s/^Version: .*/Version: 0.18.1/' /var/lib/dpkg/status")
         self.follow(BOOTSTRAP, edits={"kvctl": "etcdctl"})
-        self.follow("rolling-upgrade", "enable-authentication", "add-a-user-and-a-role", "passwords-and-token-expiry", "recover-from-a-lost-root-credential")
-        self.assertEqual(self.sh(0, self.exports + "etcdctl get greeting"), "greeting\nhello\n")
+        self.follow("migration-by-snapshot", "rolling-upgrade", "enable-authentication", "add-a-user-and-a-role", "passwords-and-token-expiry")
+        self.values["PASSWORD"] = "second-secret"
+        self.follow("recover-from-a-lost-root-credential")
+        self.assertEqual(self.sh(0, self.exports + "ETCDCTL_USER=root:second-secret etcdctl get greeting"), "greeting\nhello\n")
         self.assertIn("user name is empty", self.sh(0, "! etcdctl --endpoints 10.0.0.1:2379 get greeting"))
+
+    def test_bootstrap_with_tls(self):
+        self.boot_and_install(3)
+        self.sh(0, MAKE_PKI + "; cd; cp pki/*.crt ca.crt; cp ca.crt root.crt; cp pki/*.key root.key")
+        for host in (1, 2, 3):
+            self.sh(host, f"mkdir -p /etc/etcd; cd /etc/etcd; scp root@10.0.0.0:{{ca.crt,root.key}} .; cp ca.crt n{host}.crt; mv root.key n{host}.key")
+        self.follow_with(BOOTSTRAP, "tls", {"http://": "https://"})
+        self.sh(0, "! etcdctl --endpoints https://10.0.0.1:2379 --cacert ca.crt get greeting")
 
     def start_etcd(self):
         self.boot_with_etcd(3)
@@ -202,7 +228,8 @@ class KvbusEtcd(BothPrograms, Reader):
 
     def test_migration_by_snapshot(self):
         self.start_etcd()
-        self.follow("migration-by-snapshot", REPLACE_BINARY, "restore-a-backup", edits={"BACKUP_FILE": "etcd.kvb", "--bump-revision 1000000000": ""})
+        self.follow("migration-by-snapshot", REPLACE_BINARY, "restore-a-backup",
+                    edits={"BACKUP_FILE": "etcd.kvb", "&& mv DATA_DIR DATA_DIR.$(date +%s)": "", "--bump-revision 1000000000": ""})
 
     def test_kubernetes(self):
         """Units stand for the static pods. undo/kubernetes_test.py runs each undo under a real control plane."""

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from harness.cluster import Cluster
 from harness.ports import reserve_ports
-from manual.pages import SOURCE, procedures, sections_of
+from manual.pages import EDIT, SOURCE, procedures, sections_of
 
 
 class Links(unittest.TestCase):
@@ -29,6 +29,11 @@ class Reference(unittest.TestCase):
     def test_every_procedure_has_a_test(self):
         test = Path(__file__).with_name("procedures_test.py").read_text()
         self.assertFalse([anchor for anchor in procedures() if f'"{anchor}"' not in test])
+
+    def test_no_change_of_a_file_escapes_the_test(self):
+        for page in SOURCE.glob("deploy/*.md"):
+            unread = re.sub(EDIT, "", page.read_text(encoding="utf-8"))
+            self.assertFalse(re.findall(r".*(?:`/etc/\S+` on (?:all|n\d)|```ini\n(?! *# (?:all|n\d): )).*", unread), page)
 
     def test_every_metric_is_listed(self):
         cluster, port = self.enterContext(Cluster()), reserve_ports(2)
