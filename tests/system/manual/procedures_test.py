@@ -221,6 +221,14 @@ class KvbusEtcd(BothPrograms, Reader):
         self.boot_with_etcd(3)
         self.follow(BOOTSTRAP, edits={"kvctl": "etcdctl"})
 
+    def test_takeover_and_going_back(self):
+        self.boot_with_etcd(1)
+        self.sh(1, "systemctl start etcd; ./etcdctl put greeting hello")
+        self.follow("take-over-one-etcd")
+        self.assertEqual(self.sh(1, "kvctl --endpoints http://127.0.0.1:2379 get greeting; ./etcdctl del greeting"), "greeting\nhello\n1\n")
+        self.follow("going-back-to-etcd")
+        self.assertEqual(self.sh(1, "systemctl start etcd; ./etcdctl get greeting"), "greeting\nhello\n")
+
     def test_live_migration(self):
         self.start_etcd()
         self.follow("live-migration")
