@@ -76,6 +76,7 @@ class Reader(unittest.TestCase):
         script = (self.exports if host == 0 else "") + re.sub(r"\w+", lambda word: values.get(word[0], word[0]), command.text)
         if command.text.startswith("export "):
             self.exports = script + "\n"
+        command.expected = [re.sub("|".join(COPIED), "…", line) for line in command.expected]
         if re.search(MAY_ASK_FOR_PASSWORD, command.text):
             script = shlex.join(["terminal", values["PASSWORD"], script])
         if is_job := script.endswith("&"):
@@ -203,7 +204,8 @@ class KvbusEtcd(BothPrograms, Reader):
         for host in (1, 2, 3):
             self.sh(host, "mv kvbus-etcd kvd kvetcd /usr/bin && sed -i '/^Package: kvbus$/,/^$/s/^Version: .*/Version: 0.18.1/' /var/lib/dpkg/status")
         self.follow(BOOTSTRAP, edits={"kvctl": "etcdctl"})
-        self.follow("migration-by-snapshot", "rolling-upgrade", "enable-authentication", "add-a-user-and-a-role", "passwords-and-token-expiry")
+        self.follow("migration-by-snapshot")  # Its command is also the backup of a release before 0.22.
+        self.follow("rolling-upgrade", "enable-authentication", "add-a-user-and-a-role", "passwords-and-token-expiry")
         self.values["PASSWORD"] = "second-secret"
         self.follow("recover-from-a-lost-root-credential")
         self.assertEqual(self.sh(0, self.exports + "ETCDCTL_USER=root:second-secret etcdctl get greeting"), "greeting\nhello\n")
