@@ -136,9 +136,9 @@ class Kvd(BothPrograms, Reader):
     program, placeholders = "kvd", {"UNIT": "kvd", "DATA_DIR": "/var/lib/kvbus", "OWNER": "kvbus"}
 
     def test_tour(self):
-        programs = self.dir / "build/bin"
+        programs = self.dir / "build-demo/bin"
         programs.mkdir(parents=True)
-        for name in ("kvd", "kvetcd", "kvctl"):
+        for name in ("kvbus-etcd", "kvctl"):
             shutil.copy(BUILD / "bin" / name, programs)
         self.boot(0, programs.parent)
         self.follow("a-short-tour")
