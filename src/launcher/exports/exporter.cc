@@ -14,13 +14,15 @@
 namespace kvbus::launcher {
 namespace {
 
-constexpr std::size_t export_piece_bytes = 1 << 20, probe_bytes = 32 << 20;
+constexpr std::size_t export_piece_bytes = 1 << 20;
+// The log waits behind a probe, and all members probe at the same size. The slowest disk takes under a
+// second.
+constexpr std::size_t probe_bytes = 8 << 20;
 constexpr std::size_t pieces_queued_max = 8;
 constexpr Duration leaderless_delay_min = std::chrono::seconds{2};
 constexpr Duration queue_poll_interval = std::chrono::milliseconds{1};
 constexpr Duration check_interval = std::chrono::seconds{1};
-// A disk that seems too slow may only have been busy.
-constexpr Duration measurement_interval = std::chrono::minutes{10};
+constexpr Duration measurement_interval_max = std::chrono::minutes{10};
 constexpr Duration retry_interval = std::chrono::minutes{1};
 
 // Older releases take an export for etcd's own data, and refuse to start.
@@ -69,7 +71,8 @@ void Exporter::update_forecast(Instant now, const machine::Machine& machine) {
     const double rate = disk_rate_;
     const Result<void> in_time = check_duration(size, rate > 0 ? rate : slowest_disk_rate, timeout_);
     if (!in_time && now >= next_measurement_) {
-        next_measurement_ = now + measurement_interval;
+        next_measurement_ = now + measurement_interval_;
+        measurement_interval_ = std::min(2 * measurement_interval_, measurement_interval_max);
         jobs_.post([this] { measure_disk(); });
     }
     // Small states need no thread for this, and an export without a leader takes the space itself.

@@ -47,6 +47,7 @@ class Exporter {
     Instant next_check_ = at_once;
     std::uint64_t checked_hash_ = 0;  // The state had it at the last check.
     Instant next_measurement_ = at_once;
+    Duration measurement_interval_ = std::chrono::seconds{30};  // A slow disk may only have been busy.
     std::string warning_;
 
     Term term_;

@@ -20,6 +20,7 @@ END = CALM + OVERLOAD + RECOVERY + CALM
 class OverloadThenRecover:
     """The quiet client is on the flooded member, and keeps a lease of 3 s alive."""
     value_bytes, in_flight = 100_000, 32
+    longest_ms = 5000  # of a quiet call
     control = None  # the members of an equal cluster by role, if that measures the capacity during the overload
 
     def test_etcd_api_at_the_leader(self):
@@ -65,8 +66,9 @@ class OverloadThenRecover:
         recovery = max(slow, default=CALM + OVERLOAD - 1) + 1 - CALM - OVERLOAD
         has_lease = "held" in self.attempt(f"etcdctl --endpoints {HOST}:{self.ports[name]} get held").stdout.decode()
         peak = max(figure_of(self.nodes[each], "VmHWM") for each in NAMES) >> 10
+        longest = max(second["longest_ms"] for second in quiet.seconds)
         figures = (f"capacity {capacity:.0f}/s, {share:.0%} of it under overload, failures {flood.failures()}, normal again after {recovery} s; "
-                   f"the quiet client: failures {quiet.failures()}, longest call {max(second['longest_ms'] for second in quiet.seconds)} ms, "
+                   f"the quiet client: failures {quiet.failures()}, longest call {longest} ms, "
                    f"lease {'kept' if has_lease else 'lost'}; peak memory {peak} MiB")
         print(figures, file=sys.stderr)
         if IS_ETCD:
@@ -76,6 +78,7 @@ class OverloadThenRecover:
         self.check_peak(peak)
         self.assertEqual(flood.outcomes(END - 1).keys(), {"ok"}, figures)
         if BOUNDS_SPEED:
+            self.assertLess(longest, self.longest_ms, figures)
             self.assertGreater(share, 0.7, figures)
             self.assertLessEqual(recovery, RECOVERY, (figures, flood.between(CALM + OVERLOAD, END)))
 
@@ -90,6 +93,8 @@ class Link(OverloadThenRecover, ThreeMembers):
 
 
 class Disk(OverloadThenRecover, ThreeMembers):
+    longest_ms = 2000  # The state reaches the size at which all members measure their disks for the export.
+
     def start_scarce(self):
         disks = mount_slow_disks(self, NAMES, 10)
         self.start_cluster(flags_of=lambda name: [f"--data-dir={disks / name}/data"])
