@@ -11,7 +11,8 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
   set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
-  set(CMAKE_CXX_FLAGS_DEMO "-Og -w")  # compiles faster than -O0, which emits every inline function
+  # -Og compiles faster than -O0, but cannot inline what xxHash 0.8.3 forces.
+  set(CMAKE_CXX_FLAGS_DEMO "-Og -w -DXXH_NO_INLINE_HINTS")
 else()
   set(is_embedded ON)  # by FetchContent or add_subdirectory
   if(NOT DEFINED CMAKE_UNITY_BUILD)

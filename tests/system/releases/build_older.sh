@@ -30,7 +30,7 @@ if ! is_built; then
     ( # The paths are mapped as in CMakeLists.txt, so that checkouts share ccache's results.
         # The tests ask little speed of this release, and -Og takes two fifths less time to compile.
         cd "$older" &&
-            CXXFLAGS="-Og -w '-fdebug-prefix-map=$PWD=.' '-fmacro-prefix-map=$PWD/='" \
+            CXXFLAGS="-Og -w -DXXH_NO_INLINE_HINTS '-fdebug-prefix-map=$PWD=.' '-fmacro-prefix-map=$PWD/='" \
                 cmake --preset release -DCMAKE_BUILD_TYPE=None &&
             CCACHE_BASEDIR=$PWD cmake --build build --target kvd kvctl kvbus ${gateway:+"$gateway"} ${launcher:+"$launcher"}
     ) >"$older.log" 2>&1 || {
