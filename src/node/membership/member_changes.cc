@@ -75,13 +75,18 @@ void MemberChanges::leader_changed() {
     }
 }
 
+// A transfer that has succeeded is not repeated, or two requests would depose each other's leaders in turn.
+bool MemberChanges::is_superseded(const Pending& pending) const {
+    return pending.has_led && replica_.role.leader != pending.change.member;
+}
+
 void MemberChanges::submit(Instant now) {
     if (replica_.leads()) {
         promote_learners(now);
         record_moves(now);
     }
     for (Pending& pending : pending_) {
-        if (now < pending.next_try) continue;
+        if (now < pending.next_try || is_superseded(pending)) continue;
         if (pending.stage == Stage::at_leader) pending.stage = Stage::here;
         if (pending.stage == Stage::here) try_change(now, pending);
     }
@@ -187,10 +192,13 @@ void MemberChanges::record_moves(Instant now) {
 }
 
 void MemberChanges::answer(Instant now) {
+    for (Pending& pending : pending_)
+        if (pending.change.kind == MemberChangeKind::lead && replica_.role.leader == pending.change.member)
+            pending.has_led = true;
     std::erase_if(pending_, [&](const Pending& pending) {
         const auto result = result_of(now, pending);
         if (!result) return false;
-        if (pending.change.kind == MemberChangeKind::lead && result->code == Code::ok && replica_.leads())
+        if (pending.has_led && pending.change.member == config_.self && replica_.leads())
             preferred_leader_.keep_this_term();
         const Asker& asker = pending.asker;
         if (config_.has_users() && !asker.forwarded_by) audit_.answered(asker, pending.change, result->code);
@@ -208,10 +216,9 @@ void MemberChanges::answer(Instant now) {
 
 // Returns nothing while the change is in progress.
 std::optional<Error> MemberChanges::result_of(Instant now, const Pending& pending) const {
-    const bool leads_now =
-        pending.change.kind == MemberChangeKind::lead && replica_.role.leader == pending.change.member;
-    // The new leader must get the request too, so that it keeps its leadership
-    // (preferred_leader.h).
+    const bool leads_now = pending.has_led && replica_.role.leader == pending.change.member;
+    if (is_superseded(pending)) return Error{Code::ok, {}};
+    // The new leader must get the request too, so that it keeps its leadership (preferred_leader.h).
     if (leads_now && !replica_.leads() && pending.asker.forwarded_by && now < pending.deadline)
         return Error{Code::unavailable, "the member leads now, and has not confirmed that yet"};
     const bool is_done = pending.stage == Stage::in_log && replica_.applied.index >= pending.index &&

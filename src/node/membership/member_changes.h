@@ -50,9 +50,11 @@ class MemberChanges {
         Stage stage = Stage::here;
         Instant next_try{};
         Index index{};
+        bool has_led = false;  // The target of a leadership transfer has led since the request.
         Error obstacle{Code::unavailable, "there is no leader to change the members"};
     };
     [[nodiscard]] std::optional<Error> result_of(Instant now, const Pending& pending) const;
+    [[nodiscard]] bool is_superseded(const Pending& pending) const;
     [[nodiscard]] Result<void> check_level(Instant now, const MemberChange& change) const;
     void try_change(Instant now, Pending& pending);
     [[nodiscard]] Result<void> hand_over(Instant now, Pending& pending);

@@ -74,5 +74,25 @@ TEST_F(Preference, ALeaderThatWasChosenStays) {
     EXPECT_EQ(role().leader, NodeId{2});
 }
 
+TEST(LeadershipTransfer, TwoRequestsAtOnceCauseAtMostTwoElections) {
+    for (int choice = 0; choice < 27; ++choice) {
+        const int first = 1 + choice % 3, second = 1 + choice / 3 % 3, other_target = 1 + choice / 9;
+        Cluster cluster{3};
+        cluster.elect(1);
+        const Term before = cluster.node(1).core().role().term;
+        const auto transfer_to = [](int node) {
+            return MemberChange{.kind = MemberChangeKind::lead, .member = NodeId(node)};
+        };
+        cluster.request(first, "a", {.id = 1, .body = transfer_to(2)});
+        cluster.request(second, "b", {.id = 1, .body = transfer_to(other_target)});
+        cluster.advance(std::chrono::seconds{3});
+        EXPECT_LE(cluster.node(1).core().role().term.value, before.value + 2) << choice;
+        EXPECT_TRUE(std::holds_alternative<wire::MembersReply>(cluster.replies(first, "a").at(0).body))
+            << choice;
+        EXPECT_TRUE(std::holds_alternative<wire::MembersReply>(cluster.replies(second, "b").at(0).body))
+            << choice;
+    }
+}
+
 }  // namespace
 }  // namespace kvbus::node::testing
