@@ -108,7 +108,10 @@ void OldCopies::connect(Cluster& senders, Cluster& receivers) {
         if (receiver.is_paused() ||
             receiver.node()->core().commit() < senders.replica(from).node()->core().commit())
             return;
-        expect_alarm(receivers, receiver, frame, [this] { return second_ != nullptr; });
+        // A frame from the sender's process in the receiver's own history ends the alarm.
+        expect_alarm(receivers, receiver, frame, [this, &receivers, from] {
+            return second_ != nullptr && !receivers.replica(from).is_up();
+        });
     });
 }
 
