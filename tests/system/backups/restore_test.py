@@ -121,7 +121,7 @@ class DatabaseFile(MemberCase):
             self.run_member("m1", f"--export-db-timeout={timeout}")
             self.stop("m1")
             self.assert_placeholder()
-        self.assertIn("takes longer than --export-db-timeout", self.log("m1"))
+        self.assertRegex(self.log("m1"), "no backup of this member: .* longer than --export-db-timeout")
 
     def test_an_older_copy_in_its_place_is_not_ignored(self):
         save_and_go_on(self)
