@@ -1,7 +1,7 @@
 # What the scripts of this folder share; source it. Sets `root`, the top of the source tree, and goes there.
 # shellcheck shell=bash
 
-root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+root=$(CDPATH='' cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cd "$root" || exit 1
 
 if [[ -t 1 && -z ${NO_COLOR:-} ]]; then

@@ -151,6 +151,7 @@ kvbus_python_test(security_upgrade system-upgrade -m unittest security.renewal_t
 kvbus_python_test(manual_reference system -m unittest manual.reference_test)
 kvbus_python_test(memory_quick system -m unittest memory.node_test.Quick)
 kvbus_python_test(memory_large system-memory -m unittest memory.node_test.Large)
+kvbus_python_test(manual_demo system-manual -m unittest manual.demo_test)
 kvbus_python_test(manual_procedures system-manual -m unittest manual.procedures_test.Kvd FIXTURES etcd previous_release)
 kvbus_python_test(manual_procedures_etcd system-manual -m unittest manual.procedures_test.KvbusEtcd FIXTURES etcd recent_release)
 
