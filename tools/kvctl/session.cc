@@ -1,9 +1,11 @@
 #include "kvctl/session.h"
 
+#include <thread>
 #include <utility>
 
 #include <kvbus/password.h>
 
+#include "base/clock.h"
 #include "client/extensions.h"
 #include "kvctl/auth/credentials.h"
 #include "kvctl/command.h"
@@ -51,11 +53,14 @@ Result<std::string> Session::log_in(const Globals& globals, std::optional<std::s
         if (!typed) return typed;
         password = std::move(*typed);
     }
-    auto token = globals.is_at_etcd_port()
-                     ? globals.etcd_port->log_in(globals.endpoints, globals.user, *password, globals.timeout)
-                     : kvbus::log_in(client(globals), globals.user, *password);
-    if (!token) return token;
-    return tokens_[login] = *token;
+    const Instant until = monotonic_now() + std::min(globals.dial_timeout, globals.timeout);
+    for (;; std::this_thread::sleep_for(std::chrono::milliseconds{100})) {
+        auto token = globals.is_at_etcd_port() ? globals.etcd_port->log_in(globals.endpoints, globals.user,
+                                                                           *password, globals.timeout)
+                                               : kvbus::log_in(client(globals), globals.user, *password);
+        if (token) return tokens_[login] = *token;
+        if (token.error().code != Code::connection || monotonic_now() >= until) return token;
+    }
 }
 
 }  // namespace kvbus::kvctl

@@ -120,6 +120,18 @@ class Passwords(Shells, MemberCase):
         for endpoints in (f"HTTP://{address}", f"{HOST}:1,http://{address}"):
             self.sh(f"ETCDCTL_USER=a:b ETCDCTL_PASSWORD=p:q kvctl --endpoints {endpoints} put k v")
 
+    def test_a_login_waits_for_a_member_that_starts(self):
+        self.begin()
+        self.ctl("m1", "auth enable")
+        self.stop("m1")
+        self.says(f"{self.kvctl} --dial-timeout 100ms put k v", 2, "cannot log in")
+        with socket.create_server(("127.0.0.1", self.ports["m1"])) as listener:
+            listener.settimeout(PATIENCE)
+            put = self.background("put", f"{self.kvctl} --dial-timeout 60s put k v")
+            listener.accept()[0].close()
+        self.run_member("m1")
+        self.assertEqual((put.wait(PATIENCE), self.log("put")), (0, "OK\n"))
+
     def test_a_login_from_before_auth_enable_is_made_up_for(self):
         self.begin()
         shell = self.open_shell(self.kvctl)
