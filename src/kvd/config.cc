@@ -63,11 +63,13 @@ Result<std::vector<Member>> check_members(const Flags& flags, std::string_view f
         if (!is_valid_name(flags, member.name) || !is_reachable_url(member.peer_url))
             return bad(flag, member.name + "=" + member.peer_url, "NAME=tcp://HOST:PORT");
     std::ranges::sort(members, {}, &Member::name);
+    const std::string_view hidden_scheme = follows_etcd(flags.form) ? "tcp://" : "";
     for (std::size_t i = 0; i < members.size(); ++i) {
         for (std::size_t j = 0; j < i; ++j) {
             if (members[i].name == members[j].name) return bad(flag, members[i].name, "named once");
             if (members[i].peer_url == members[j].peer_url)
-                return bad(flag, members[i].peer_url, "the address of one member only");
+                return bad(flag, members[i].peer_url.substr(hidden_scheme.size()),
+                           "the address of one member only");
         }
     }
     if (members.size() > wire::limits::members_max)

@@ -95,7 +95,8 @@ class Planner {
         set(flags_.api.listen_client_urls, distinct(*listen));
         if (!metrics->empty()) set(flags_.api.listen_metrics_urls, distinct(*metrics));
         set(flags_.advertise_etcd, distinct(*advertised));
-        return {};
+        if (text_of(*flags_.advertise_etcd).size() <= wire::limits::etcd_urls_bytes_max) return {};
+        return settings_.error("advertise-client-urls", "take more than 1 KiB; name fewer");
     }
 
     Result<void> add_client_tls() {

@@ -37,6 +37,17 @@ TEST(Plan, HasTheDefaultsOfEtcd) {
                 HasSubstr("--advertise-etcd=http://127.0.0.1:1 "));
 }
 
+TEST(Plan, ErrorsAboutAddressesUseTheTermsOfEtcd) {
+    std::string urls = "http://a:1";
+    for (int port = 2; port < 100; ++port)
+        urls += ",http://a:" + std::to_string(port);
+    EXPECT_EQ(planned("--advertise-client-urls " + urls),
+              "error: --advertise-client-urls: take more than 1 KiB; name fewer");
+    const auto twins = given("--name a --initial-cluster a=http://localhost:2380,b=http://localhost:2380");
+    EXPECT_THAT(kvd::check(make_plan(twins.value(), {}).value().member).error().message,
+                HasSubstr("'localhost:2380' is not the address of one member only"));
+}
+
 TEST(Plan, AnExistingClusterIsJoinedThroughTheOtherMembers) {
     EXPECT_THAT(planned("--name b --initial-advertise-peer-urls http://b:1 --initial-cluster-state existing "
                         "--initial-cluster a=http://a:2,b=http://b:1,a=http://a:1,c=http://c:1"),
