@@ -3,6 +3,7 @@ import re
 import socket
 import ssl
 import subprocess
+import time
 import unittest
 from contextlib import suppress
 from typing import NamedTuple
@@ -75,8 +76,8 @@ TABLE = {
     "for gated cryptography": chain(NOWHERE, ROOT, leaf(f"{NAMES}\nextendedKeyUsage=msSGC")),
     "unfit key usage": chain(EVERYWHERE, ROOT, leaf(f"{NAMES}\nkeyUsage=nonRepudiation,digitalSignature\nnsCertType=email")),
     "CA for servers": chain({SERVER}, ROOT, Certificate(f"{CA}\nextendedKeyUsage=serverAuth"), leaf()),
-    "expired": chain(NOWHERE, ROOT, leaf(options="-days -1")),
-    "expired CA": chain(NOWHERE, Certificate(options="-days -1", is_trusted=True), leaf()),
+    "expired": chain(NOWHERE, ROOT, leaf(options="-days 0")),
+    "expired CA": chain(NOWHERE, Certificate(options="-days 0", is_trusted=True), leaf()),
     "unknown CA": chain(NOWHERE, Certificate(), leaf()),
     "intermediate CA": chain(EVERYWHERE, ROOT, Certificate(), leaf()),
     "trusted intermediate CA": chain(EVERYWHERE, Certificate(), ROOT, leaf()),
@@ -91,7 +92,7 @@ TABLE = {
     "cross-signed CA": chain(EVERYWHERE, ROOT, Certificate(issuer=0), Certificate(subject="/CN=cross", issuer=-2),
                              Certificate(subject="/CN=cross", issuer=-2, has_previous_key=True), leaf()),
     "rotated CA, expired": chain(NOWHERE, Certificate(subject="/CN=old", is_trusted=True),
-                                 Certificate(subject="/CN=old", options="-days -1", is_trusted=True, issuer=0),
+                                 Certificate(subject="/CN=old", options="-days 0", is_trusted=True, issuer=0),
                                  leaf(f"{NAMES}\nauthorityKeyIdentifier=none")),
     "malformed name under constraints": chain(NOWHERE, ROOT, Certificate(f"{CA}\nnameConstraints=critical,permitted;DNS:etcd"),
                                               leaf(f"{NAMES},DNS:.etcd")),
@@ -131,6 +132,7 @@ class TableCase(MemberCase):
         (self.dir / "hosts").write_text(HOSTS_FILE)
         self.files = {name: self.dir / f"case{number}" for number, name in enumerate(TABLE)}
         self.sh("\n".join(line for name, case in TABLE.items() for line in self.commands_to_issue(self.files[name].name, case.chain)))
+        time.sleep(1)  # A certificate of zero days is valid for the second of its issue. OpenSSL 3.5 refuses fewer days.
         self.own = self.files["plain"]
 
     @staticmethod
