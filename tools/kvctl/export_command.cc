@@ -53,9 +53,8 @@ Finish export_keys(const Globals& globals, const ExportFlags& flags) {
     }
     if (!pages.options().with_ttl)
         write_warning(
-            "the member is too old to tell the times of put --ttl, so the lines lack them; upgrade it, or "
-            "use "
-            "snapshot save");
+            "the member is too old to tell the times of put --ttl, so the lines lack them; upgrade it, "
+            "or use snapshot save");
     if (unleased > 0)
         write_warning("keys whose lease has ended: " + std::to_string(unleased) +
                       "; they end soon after an import, unless it has --no-ttl");

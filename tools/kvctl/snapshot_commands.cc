@@ -237,8 +237,7 @@ void add_snapshot_commands(CLI::App& app, Command& chosen) {
         group, chosen,
         {"restore", "Restores a backup into a new data directory",
          "Restore the same file with the same flags on every member, then start the members as a new "
-         "cluster. "
-         "The cluster always gets a new id. No lease or key loses any of its remaining TTL.\n\n"
+         "cluster. The cluster always gets a new id. No lease or key loses any of its remaining TTL.\n\n"
          "Without --bump-revision, revisions after the backup are reused, and clients with cached data do "
          "not notice. Choose a number above the count of writes since the backup; such clients then get "
          "\"compacted\" and reload.\n\n"

@@ -26,9 +26,8 @@ Finish watch(const Globals& globals, const WatchFlags& flags) {
 
 constexpr const char* watch_help =
     "kvctl watch [options] KEY [RANGE_END] [-- CMD args…]\n\n"
-    "The watch survives member failures without losing events, and runs until interrupted. A command after "
-    "-- "
-    "runs for each change, with KVBUS_WATCH_REVISION, KVBUS_WATCH_EVENT_TYPE (\"PUT\" or\n"
+    "The watch survives member failures without losing events, and runs until interrupted. A command "
+    "after -- runs for each change, with KVBUS_WATCH_REVISION, KVBUS_WATCH_EVENT_TYPE (\"PUT\" or\n"
     "\"DELETE\"), KVBUS_WATCH_KEY and KVBUS_WATCH_VALUE in its environment, all but the first in quotes\n"
     "as etcdctl has them, and the same as ETCD_WATCH_…; if the command fails, the watch ends.\n\n"
     "KVBUS_KEY_FILE and KVBUS_VALUE_FILE name files with the exact bytes, while the command\n"

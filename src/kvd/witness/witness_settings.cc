@@ -64,8 +64,7 @@ Result<void> check_role_of_directory(const Config& config, const storage::LogSto
         return invalid_input(
             "--witness: " + config.directory_to_delete() +
             " is the directory of a member with data. Remove this setting; or remove the member "
-            "from its cluster, and add "
-            "it again with an empty directory");
+            "from its cluster, and add it again with an empty directory");
     if (!config.join.empty()) return {};
     return invalid_input(
         "--witness: a new witness joins a running cluster, or founds one with --initial-witness " +

@@ -252,8 +252,8 @@ Finish replay(const Globals& globals, const ReplayFlags& flags) {
         write_warning("the archive has nothing after " + utc_text(head.taken));
     if (replayed->may_lack_entries)
         write_warning(
-            "the member may have been down or behind at that moment; the archive of another one may have "
-            "more");
+            "the member may have been down or behind at that moment; the archive of another one "
+            "may have more");
     return done_with(globals,
                      std::to_string(head.manifest.header.key_count) + " keys at revision " +
                          std::to_string(head.manifest.header.revision.value) + ", as of " +

@@ -33,9 +33,8 @@ Finish defragment_nodes(const Globals& globals, const bool& whole_cluster) {
 void add_defrag_command(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
                 {"defrag", "Returns the free memory of members to the system, while they keep serving",
-                 "Waits up to a minute for each member. Run compaction first to free the history "
-                 "too.\nExample: kvctl "
-                 "defrag --cluster"},
+                 "Waits up to a minute for each member. Run compaction first to free the history too.\n"
+                 "Example: kvctl defrag --cluster"},
                 add_cluster_flag, defragment_nodes);
 }
 
