@@ -29,9 +29,10 @@ if ! is_built; then
     git -C "$source" archive "$commit" | tar -x -C "$older"
     ( # The paths are mapped as in CMakeLists.txt, so that checkouts share ccache's results.
         # The tests ask little speed of this release, and -Og takes two fifths less time to compile.
+        # At that level, Debian 13's httplib.h leaves a call into libcrypto, which the oldest release does not link.
         cd "$older" &&
             CXXFLAGS="-Og -w -DXXH_NO_INLINE_HINTS '-fdebug-prefix-map=$PWD=.' '-fmacro-prefix-map=$PWD/='" \
-                cmake --preset release -DCMAKE_BUILD_TYPE=None &&
+                cmake --preset release -DCMAKE_BUILD_TYPE=None -DCMAKE_CXX_STANDARD_LIBRARIES=-lcrypto &&
             CCACHE_BASEDIR=$PWD cmake --build build --target kvd kvctl kvbus ${gateway:+"$gateway"} ${launcher:+"$launcher"}
     ) >"$older.log" 2>&1 || {
         tail -n 30 "$older.log"
