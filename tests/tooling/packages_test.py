@@ -1,5 +1,5 @@
-"""Without apt, the scripts go on if the libraries are present, and otherwise name the missing ones."""
-from fixture import ScriptCase
+"""The scripts install what they need. Without apt, they go on if the libraries are present, and otherwise name the missing ones."""
+from fixture import SOURCE, ScriptCase
 
 NO_APT = "has_apt() { false; }; proof_of[libnone-dev]='header none/none.h' proof_of[python3-none]='module none'; "
 
@@ -16,3 +16,12 @@ class WithoutApt(ScriptCase):
     def test_a_library_in_another_prefix_counts(self):
         self.write("include/none/none.h", "")
         self.expect(NO_APT + f"CMAKE_PREFIX_PATH=/none:{self.dir} install_packages libnone-dev; echo went on", 0, "went on")
+
+
+class OnABareSystem(ScriptCase):
+    def test_the_linters_install_git_before_they_read_the_history(self):
+        for name in ("tools/lint", "tools/packages.sh"):
+            self.write(name, (SOURCE / name).read_text())
+        self.write("tools/lib.sh", (SOURCE / "tools/lib.sh").read_text() + 'install_packages() { die "installs $*"; }\n')
+        for arguments in ("", "--install"):
+            self.expect(f"HOME=/none bash '{self.dir}/tools/lint' {arguments}", 1, "installs git\n")
