@@ -21,9 +21,9 @@ def report(flags: Namespace, cleanup: ExitStack) -> str:
     for side in (kvbus, etcd):
         side.start_empty(cleanup)
     commands = [(kvbus.programs / "kvctl", kvbus.endpoints_flag()), (etcd.programs / "etcdctl", "--endpoints=" + ",".join(etcd.clients))]
-    for side, command in zip((kvbus, etcd), commands):
+    for cluster, command in zip((kvbus, etcd), commands):
         milliseconds_of_put(*command, "--dial-timeout=30s", "--command-timeout=30s")
-        side.settle()
+        cluster.settle()
     runs = [[milliseconds_of_put(*command) for command in commands] for _ in range(RUNS)]
     ours, theirs = (statistics.median(run[side] for run in runs) for side in (0, 1))
     return f"kvctl put {ours:.1f} ms, etcdctl put {theirs:.1f} ms, ratio {ours / theirs:.2f}; medians of {RUNS}"
