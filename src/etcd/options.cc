@@ -228,7 +228,7 @@ Result<Options> check_options(const Flags& flags) {
         if (!follows_etcd(options.form) && !wire::tcp_url_of(endpoint))
             return invalid_input("kvbus-endpoints: \"" + endpoint +
                                  "\" is no URL such as tcp://127.0.0.1:4370");
-    if (!options.tls.trusted_ca_file.empty() && std::ranges::none_of(options.listen, &EtcdUrl::has_tls))
+    if (!options.tls.trusted_ca_file.empty() && !options.has_tls())
         return invalid_input(
             "trusted-ca-file: checks no client, since no URL of listen-client-urls begins with https://");
     if (!options.root_key.empty() && options.gateway_key.empty())

@@ -108,8 +108,8 @@ Result<void> choose_ciphers(SSL_CTX* context, const std::vector<std::string>& su
         const auto has = [&](const char* word) { return suite.find(word) != suite.npos; };
         if (name == "(NONE)" ? has("_WITH_3DES_") || has("_WITH_RC4_") : !has("_WITH_")) continue;
         if (name == "(NONE)")
-            return Error{Code::invalid_argument,
-                         "cipher-suites: there is no " + suite + "; 'openssl ciphers -stdname' lists them"};
+            return Error{Code::invalid_argument, "cipher-suites: there is no \"" + suite +
+                                                     "\"; 'openssl ciphers -stdname' lists them"};
         list.append(name).append(":");
     }
     if (list.empty() && !suites.empty()) SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);

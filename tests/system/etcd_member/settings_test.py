@@ -4,6 +4,7 @@ import signal
 import time
 
 from etcd_member.fixture import READY, MemberCase
+from harness.certificates import issue_authority, issue_host
 from harness.cluster import PATIENCE, wait_for
 
 STILL_A_MEMBER = "established TCP streaming connection with remote peer"
@@ -70,6 +71,15 @@ class Scripts(MemberCase):
         self.run_member("m1", f"--listen-client-urls={url},{url}", "--auto-tls", "--tls-max-version=TLS1.2",
                         "--cipher-suites=TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA,TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256")
         self.assertIn("etcdserver", self.sh(f"curl -ks --request-target {url}/version {url}"))
+
+    def test_mutual_tls_may_protect_only_the_metrics(self):
+        issue_authority(self, "ca")
+        issue_host(self, "server")
+        url = f"https://127.0.0.1:{self.port_of('metrics')}"
+        self.run_member("m1", f"--listen-metrics-urls={url}", "--cert-file=server.crt", "--key-file=server.key", "--trusted-ca-file=ca.crt", "--client-cert-auth")
+        self.put("key", "", node="m1")
+        self.assertIn("etcd_server_has_leader", self.sh(f"curl -fs --cacert ca.crt --cert server.crt --key server.key {url}/metrics"))
+        self.assertNotEqual(self.attempt(f"curl -fs --cacert ca.crt {url}/metrics").returncode, 0)
 
     def test_a_removed_member_answers_and_the_log_says_who_is_still_a_member(self):
         self.bootstrap_three()
