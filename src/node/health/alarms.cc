@@ -107,7 +107,9 @@ std::string Alarms::lack_of_memory() const {
                         excess = memory_ - std::min(memory_, limit - limit / hysteresis_divisor);
     return "member " + (limit == limits_.memory_max ? name_ : smallest_peer_) + " holds " +
            mebibytes(memory_) + " and may hold " + mebibytes(limit) + " (--memory-limit); remove keys of " +
-           std::to_string((excess >> 10) + 1) + " KiB to get 5% below that, or raise the limit" + until_then;
+           std::to_string((excess >> 10) + 1) +
+           " KiB to get 5% below that, or raise the limit (kvbus-etcd: also --quota-backend-bytes)" +
+           until_then;
 }
 
 std::optional<Error> Alarms::refusal_by_disk(const machine::Change& change) const {

@@ -102,7 +102,7 @@ void MemoryGovernor::warn_of_early_compaction(Instant now) {
     log_warn("member " + config_.name + ": for lack of memory, the history is compacted through revision " +
              std::to_string(through.value) +
              ", which is younger than --history-min-age; watches and paged reads may have to start again. "
-             "Raise --memory-limit on all members");
+             "Raise --memory-limit on all members (kvbus-etcd: also --quota-backend-bytes)");
 }
 
 // With a quota close to the budget, the state itself fills the process, and waiting only lets it grow.
