@@ -4,5 +4,6 @@ kvbus_library(bolt_writer SIMULATED
   DEPENDS kvbus_wire)
 
 kvbus_library(bolt
-  SOURCES mapped_file.cc reader.cc etcd/placeholder.cc etcd/records.cc etcd/snapshot.cc etcd/users.cc
-  DEPENDS kvbus_bolt_writer)
+  SOURCES mapped_file.cc reader.cc etcd/placeholder.cc etcd/records.cc etcd/snapshot.cc etcd/survey.cc etcd/users.cc
+  DEPENDS kvbus_bolt_writer
+  PRIVATE_DEPENDS fmt::fmt)

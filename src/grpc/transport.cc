@@ -48,7 +48,6 @@ Result<TlsContext> make_tls_context(const TlsFiles& files) {
     KV_CHECK(tls != nullptr, "out of memory");
     SSL_CTX_set_mode(tls, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     SSL_CTX_set_options(tls, SSL_OP_IGNORE_UNEXPECTED_EOF);
-    SSL_CTX_set_alpn_protos(tls, http2_protocol.data(), http2_protocol.size());
     if (files.ca.empty()) SSL_CTX_set_default_verify_paths(tls);
     if (!files.ca.empty() && SSL_CTX_load_verify_file(tls, files.ca.c_str()) != 1)
         return bad_file("--cacert", files.ca);
@@ -70,7 +69,8 @@ void Transport::FreeChain::operator()(bio_st* chain) const {
 Transport::Transport(Descriptor socket)
     : socket_(std::move(socket)), chain_(BIO_new_socket(socket_.fd(), BIO_NOCLOSE)) {}
 
-Result<Transport> Transport::open(const EtcdUrl& url, const TlsContext& tls, Instant deadline) {
+Result<Transport> Transport::open(const EtcdUrl& url, const TlsContext& tls, Instant deadline,
+                                  Protocol protocol) {
     Result<Dialed> dialed =
         url.socket_path.empty() ? dial(url.address, deadline) : dial_unix(url.socket_path);
     if (!dialed) return dialed.error();
@@ -79,15 +79,17 @@ Result<Transport> Transport::open(const EtcdUrl& url, const TlsContext& tls, Ins
     setsockopt(dialed->socket.fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     Transport transport(std::move(dialed->socket));
     const Result<void> ready =
-        url.has_tls ? transport.handshake(server_host_of(url), tls, deadline) : Result<void>{};
+        url.has_tls ? transport.handshake(server_host_of(url), tls, deadline, protocol) : Result<void>{};
     if (!ready) return ready.error();
     return transport;
 }
 
-Result<void> Transport::handshake(const std::string& host, const TlsContext& tls, Instant deadline) {
+Result<void> Transport::handshake(const std::string& host, const TlsContext& tls, Instant deadline,
+                                  Protocol protocol) {
     chain_.reset(BIO_push(BIO_new_ssl(tls.get(), 1), chain_.release()));
     SSL* ssl = nullptr;
     BIO_get_ssl(chain_.get(), &ssl);
+    if (protocol == Protocol::http2) SSL_set_alpn_protos(ssl, http2_protocol.data(), http2_protocol.size());
     certificates::expect_server(ssl, host);
     for (ERR_clear_error(); monotonic_now() < deadline;) {
         const Result<std::size_t> done = outcome_of(BIO_do_handshake(chain_.get()));

@@ -31,6 +31,8 @@ struct TlsFiles {
 using TlsContext = std::shared_ptr<ssl_ctx_st>;
 [[nodiscard]] Result<TlsContext> make_tls_context(const TlsFiles& files);  // Errors: invalid_argument
 
+enum class Protocol : std::uint8_t { http1, http2 };  // TLS announces it to the server.
+
 enum class IdleState : std::uint8_t {
     open,
     closed_by_server,  // The server has sent TCP's FIN or HTTP/2's GOAWAY.
@@ -40,7 +42,8 @@ enum class IdleState : std::uint8_t {
 // Errors: connection; unauthenticated, when either side refuses the other's certificate.
 class Transport {
   public:
-    [[nodiscard]] static Result<Transport> open(const EtcdUrl& url, const TlsContext& tls, Instant deadline);
+    [[nodiscard]] static Result<Transport> open(const EtcdUrl& url, const TlsContext& tls, Instant deadline,
+                                                Protocol protocol = Protocol::http2);
 
     // Both return the number of bytes; 0 when the socket is not ready.
     [[nodiscard]] Result<std::size_t> read(std::span<char> buffer);
@@ -56,7 +59,8 @@ class Transport {
         void operator()(bio_st* chain) const;
     };
     explicit Transport(Descriptor socket);
-    [[nodiscard]] Result<void> handshake(const std::string& host, const TlsContext& tls, Instant deadline);
+    [[nodiscard]] Result<void> handshake(const std::string& host, const TlsContext& tls, Instant deadline,
+                                         Protocol protocol);
     [[nodiscard]] Result<std::size_t> outcome_of(long count) const;
 
     Descriptor socket_;

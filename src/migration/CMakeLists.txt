@@ -1,7 +1,7 @@
 kvbus_library(migration
   SOURCES comparison.cc cutover.cc fence.cc follower.cc leases.cc migration.cc options.cc
           preflight.cc stopping.cc target.cc users.cc
-          members/client_urls.cc members/etcd_members.cc members/kvbus_members.cc
+          members/client_urls.cc members/etcd_members.cc members/kvbus_members.cc members/v2_keys.cc
           snapshot/copy.cc snapshot/download.cc source.cc
   DEPENDS kvbus_bolt kvbus_client_extensions kvbus_config kvbus_etcd_messages kvbus_grpc kvbus_net
   PRIVATE_DEPENDS CLI11::CLI11 fmt::fmt)

@@ -86,6 +86,27 @@ class Live(MigrationCase):
         self.sh(self.natively("put key value"))
         self.says(self.migrate(), 1, "kvbus has been written to")
 
+    def test_a_history_above_the_quota_is_announced(self):
+        self.start_etcd()
+        self.start_kvbus("--quota-backend-bytes=4194304")
+        for count in range(1, 5):
+            self.put("key", "v" * 1_000_000, node="m1")
+            self.assertEqual("96 % with their history, so kvbus will compact" in self.sh(self.migrate("--dry-run 2>&1")), count == 4)
+        self.cut_over()
+        wait_for(lambda: self.attempt(self.natively("get key --rev 2")).returncode != 0, self.logs)
+
+    def test_keys_of_api_v2_are_not_left_behind(self):
+        self.start_etcd(1, "--enable-v2")
+        self.start_kvbus()
+        self.assertNotIn("API v2", self.sh(self.migrate("--dry-run 2>&1")))
+        self.sh(f"curl -fs -XPUT {self.url('m1')}/v2/keys/network/config -d value=1")
+        for command in (self.migrate("--dry-run"), self.cutover()):
+            self.says(command, 1, "serves keys of API v2")
+        self.stop("e1")
+        self.etcd_commands["e1"].append("--enable-v2=false")
+        self.restart_etcd()
+        self.assertNotIn("API v2", self.cut_over())
+
     def test_mistakes_on_the_command_line_are_named(self):
         self.start_etcd()
         self.start_kvbus()

@@ -88,7 +88,7 @@ class Users(MigrationCase):
         issue_host(self, "server")
         issue_host(self, "foreign", issuer="other")
         tls = ("--cert-file=server.crt", "--key-file=server.key", "--trusted-ca-file=ca.crt", "--client-cert-auth")
-        self.start_etcd(1, *tls)
+        self.start_etcd(1, *tls, "--enable-v2")
         self.start_kvbus(*tls)
         client = "--cacert ca.crt --cert server.crt --key server.key"
         etcdctl = f"etcdctl --endpoints {self.url('m1')} {client}"
@@ -96,5 +96,8 @@ class Users(MigrationCase):
         self.says(self.migrate("--cacert other.crt"), 1, "its certificate is not trusted")
         self.says(self.migrate(client).replace("127.0.0.1", "localhost"), 1, "hostname mismatch")
         self.says(self.migrate("--cacert ca.crt --cert foreign.crt --key foreign.key"), 1, "check --cert and --key")
+        self.sh(f"curl -fs {client} -XPUT {self.url('m1')}/v2/keys/network -d value=1")
+        self.says(self.cutover(client), 1, "serves keys of API v2")
+        self.sh(f"curl -fs {client} -XDELETE {self.url('m1')}/v2/keys/network")
         self.cut_over(client)
         self.assertEqual(self.sh(f"{etcdctl} get key"), "key\nvalue\n")
