@@ -12,4 +12,7 @@ namespace kvbus {
 // Returns nothing for a negative or malformed duration.
 [[nodiscard]] std::optional<Duration> parse_go_duration(std::string_view text);
 
+// Takes all that Go does, also a sign, and cuts the duration to ten years, which stand for "never".
+[[nodiscard]] std::optional<Duration> parse_any_go_duration(std::string_view text);
+
 }  // namespace kvbus

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <sys/prctl.h>
 
+#include "base/invalid_input.h"
 #include "base/log.h"
 #include "base/standard_files.h"
 #include "base/version.h"
@@ -116,16 +117,27 @@ void export_database(Exporter& exporter, std::optional<node::FinalState> state) 
 }
 
 // After a takeover etcd no longer starts on the directory, so the likely failures come first.
-Result<void> check_ports(const etcd::Options& api) {
+Result<void> check_ports(const kvd::Config& config) {
+    const etcd::Options& api = *config.api;
     for (const auto& [urls, flag] :
          {std::pair{&api.listen, "listen-client-urls"}, {&api.listen_metrics, "listen-metrics-urls"}})
         for (const EtcdUrl& url : *urls)
             if (Result<void> usable = http::Listener::try_bind(url.address, flag); !usable) return usable;
+    return config.listen_http ? http::Listener::try_bind(*config.listen_http, "listen-http") : Result<void>{};
+}
+
+// The plan cannot tell: a KVD_ variable or kvd's file may make the member a witness.
+Result<void> check_witness(const kvd::Config& config, const Plan& plan, const DirectoryState& directory) {
+    if (config.is_witness &&
+        (directory.is_restored || (directory.has_started_before && plan.forces_new_cluster)))
+        return invalid_input(
+            "--witness: a witness holds no data, and takes neither a backup, etcd's directory nor "
+            "force-new-cluster; start it with an empty data directory");
     return {};
 }
 
 // The node's first start fixes the cluster's members, so it must not happen under settings that are refused.
-int run_member(const Plan& plan, DataDirectory& directory, char* const* argv) {
+int run_member(const Plan& plan, DataDirectory& directory, const DirectoryState& state, char* const* argv) {
     const Signals blocked_in_all_threads{SIGTERM, SIGINT, SIGHUP};
     std::optional<ExitOnSignal> while_preparing(std::in_place);
     const Result<wire::SocketDirectory> sockets = directory.claim(plan.member.flags.socket_dir.empty());
@@ -137,9 +149,10 @@ int run_member(const Plan& plan, DataDirectory& directory, char* const* argv) {
     if (!config) return fail(config.error(), status_of_refusal(line->settings.flags, directory));
     const Result<std::unique_ptr<PeerNetwork>> network = PeerNetwork::open(plan.peers);
     if (!network) return fail(network.error());
-    Result<void> prepared = directory.has_started_before() ? Result<void>{} : kvd::check_api_files(*config);
-    if (prepared && directory.takes_over()) prepared = check_ports(*config->api);
-    if (prepared) prepared = directory.prepare(plan);
+    Result<void> prepared = check_witness(*config, plan, state);
+    if (prepared && !directory.has_started_before()) prepared = kvd::check_api_files(*config);
+    if (prepared && directory.takes_over()) prepared = check_ports(*config);
+    if (prepared) prepared = directory.prepare(plan, config->memory_limit_bytes);
     if (!prepared) return fail(prepared.error());
     while_preparing.reset();
 
@@ -153,16 +166,17 @@ int run_member(const Plan& plan, DataDirectory& directory, char* const* argv) {
         return directory.on_loaded(loaded);
     };
     config->argv = argv;
-    Exporter exporter(directory.database_export(), plan.export_timeout, 2 * config->election_timeout);
+    const Duration export_timeout = config->is_witness ? Duration{} : plan.export_timeout;
+    Exporter exporter(directory.database_export(), export_timeout, 2 * config->election_timeout);
     config->export_warning = [&] { return exporter.warning(); };
     config->peer_certificate_expiry = [&] { return (*network)->certificate_expiry(); };
     std::optional<node::FinalState> final_state;
     bool exports = false;
-    if (plan.export_timeout > Duration{}) {
+    if (export_timeout > Duration{}) {
         config->on_turn = std::bind_front(&Exporter::turn, &exporter);
         config->before_log_grows = [&] { directory.database_export().withdraw(); };
-        config->on_stopped = [&](std::optional<node::FinalState> state) {
-            final_state = std::move(state);
+        config->on_stopped = [&](std::optional<node::FinalState> stopped) {
+            final_state = std::move(stopped);
             exports = true;
         };
     }
@@ -190,7 +204,7 @@ int run_in(DataDirectory& directory, const EtcdSettings& settings, char* const* 
     if (!plan) return fail(plan.error());
     if (const Result<void> redirected = redirect_log(settings); !redirected) return fail(redirected.error());
     begin_log(settings, *plan);
-    return run_member(*plan, directory, argv);
+    return run_member(*plan, directory, *directory_state, argv);
 }
 
 int run(const EtcdSettings& flags, char* const* argv) {

@@ -66,7 +66,8 @@ class Planner {
         set(flags_.serve_etcd, {true, "true"});
         plan_.export_timeout =
             Duration{settings_.number("export-db-timeout", default_export_timeout.count())};
-        if (settings_.is_on("witness")) plan_.export_timeout = {};
+        if (plan_.export_timeout < Duration{})
+            return settings_.error("export-db-timeout", "must not be negative");
         plan_.forces_new_cluster = settings_.is_on("force-new-cluster");
         const std::int64_t bump = settings_.number("force-new-cluster-bump-amount");
         if (bump < 0) return settings_.error("force-new-cluster-bump-amount", "must not be negative");
@@ -222,10 +223,9 @@ class Planner {
                 flags_.retained_revisions = count->first;
             return {};
         }
-        const auto age = parse_go_duration(is_number ? retention + "h" : retention);
-        if (!age || *age > std::chrono::hours{87'600})
-            return settings_.error(
-                flag, "must be a number of hours, or a duration such as 30m, of at most ten years");
+        const auto age = parse_any_go_duration(is_number ? retention + "h" : retention);
+        if (!age || *age < Duration{})
+            return settings_.error(flag, "must be a number of hours, or a duration such as 30m");
         if (mode == "revision") {
             flags_.retained_revisions = static_cast<std::uint64_t>(*age / std::chrono::nanoseconds{1});
             warn(flag, "as in etcd, revision mode keeps one revision for each nanosecond of this duration");

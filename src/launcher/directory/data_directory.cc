@@ -289,11 +289,11 @@ Result<wire::SocketDirectory> DataDirectory::claim(bool holds_socket) {
     return wire::SocketDirectory{is_short ? run.native() : "/proc/self/fd/" + std::to_string(run_lock_.fd())};
 }
 
-Result<void> DataDirectory::prepare(const Plan& plan) {
+Result<void> DataDirectory::prepare(const Plan& plan, std::uint64_t quota) {
     KV_CHECK(lock_ && !is_prepared_, "prepare() follows claim(), once");
     Result<void> done = storage::make_data_dir(home_);
     if (has_started_before()) remove_tree(home_ / restored_name);
-    if (done && awaits_import_) done = import_restore(plan.revision_bump);
+    if (done && awaits_import_) done = import_restore(plan.revision_bump, quota);
     if (done && plan.forces_new_cluster && has_started_before()) done = force_new_cluster(plan.revision_bump);
     if (done) done = write_identity(plan);
     if (done) done = storage::make_data_dir(node_dir());
@@ -315,18 +315,20 @@ Result<void> DataDirectory::write_identity(const Plan& plan) const {
 }
 
 // Each start repeats this until the placeholder has replaced etcd's database.
-Result<void> DataDirectory::import_restore(std::uint64_t bump) {
+Result<void> DataDirectory::import_restore(std::uint64_t bump, std::uint64_t quota) {
     KV_CHECK(awaits_import_ && home_ == member_, "a restore is imported only into the current layout");
     remove_tree(member_ / next_name);
     const auto convert = [&] {
-        const Result<void> converted = etcd_files_.convert_into(member_ / next_name, bump);
+        // A restore starts above the quota too, since a backup may be all that is left of its cluster.
+        Result<void> converted = takes_over_ ? etcd_files_.check_quota(quota) : Result<void>{};
+        if (converted) converted = etcd_files_.convert_into(member_ / next_name, bump);
         if (!converted) log_error(etcd_files_.database().native() + ": " + converted.error().message);
         return converted ? 0 : 1;
     };
     if (!succeeds_in_child(convert)) {
         remove_tree(member_ / next_name);
-        return Error{Code::io,
-                     "the restored data could not be converted, and is unchanged; the reason stands above"};
+        return Error{Code::io, std::string(takes_over_ ? "etcd's" : "the restored") +
+                                   " data could not be converted, and is unchanged; the reason stands above"};
     }
     Result<void> done = takes_over_ ? etcd_files_.keep() : Result<void>{};
     if (done) done = set_aside(path_ / node_name, member_);

@@ -43,7 +43,7 @@ class DataDirectory {
     // Creates the directory, and kvbus.run unless the socket is elsewhere. Errors: in_use, io.
     [[nodiscard]] Result<wire::SocketDirectory> claim(bool holds_socket);
     // Makes node_dir() ready for the node. The process must have one thread. Errors: io, no_space.
-    [[nodiscard]] Result<void> prepare(const Plan& plan);
+    [[nodiscard]] Result<void> prepare(const Plan& plan, std::uint64_t quota);
     // Moves an older release's files in the background. node_dir() stays valid.
     void upgrade_layout();
     // Call it once the node's data has loaded. Until then, the export may be the only intact copy. Errors:
@@ -66,7 +66,7 @@ class DataDirectory {
     [[nodiscard]] Result<void> move_into_member(bool leaves_link) const;
     [[nodiscard]] Result<void> write_identity(const Plan& plan) const;
     [[nodiscard]] Result<void> discard_export(node::LogPosition loaded);
-    [[nodiscard]] Result<void> import_restore(std::uint64_t bump);
+    [[nodiscard]] Result<void> import_restore(std::uint64_t bump, std::uint64_t quota);
     [[nodiscard]] Result<void> force_new_cluster(std::uint64_t bump);
     [[nodiscard]] DirectoryState directory_state() const;
     void remove_links() const;

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "bolt/etcd/placeholder.h"
+#include "bolt/etcd/survey.h"
 #include "bolt/mapped_file.h"
 #include "bolt/reader.h"
 #include "launcher/directory/database_export.h"
@@ -156,7 +157,7 @@ Result<void> EtcdFiles::keep() const {
     if (done) done = rename_durably(partial, kept);
     if (done)
         log_warn("this member takes over from etcd, whose files stay in " + kept.native() +
-                 "; delete them once you will not go back");
+                 "; delete them once you will not go back (MIGRATION.md, Going back to etcd)");
     return done;
 }
 
@@ -164,6 +165,13 @@ Result<void> EtcdFiles::keep() const {
 std::uint64_t EtcdFiles::applied_index() const {
     const std::string index = meta_value(database(), "consistent_index");
     return index.size() == sizeof(std::uint64_t) ? wire::load_big_endian<std::uint64_t>(index.data()) : 0;
+}
+
+Result<void> EtcdFiles::check_quota(std::uint64_t quota) const {
+    const bolt::MappedFile file(database());
+    const auto snapshot = bolt::EtcdSnapshot::open(file.bytes(), [](std::uint64_t, std::uint64_t) {});
+    const Result<bolt::Survey> survey = snapshot ? bolt::survey_of(*snapshot) : snapshot.error();
+    return survey ? bolt::check_quota(*survey, quota) : survey.error();
 }
 
 Result<void> EtcdFiles::convert_into(const fs::path& node_dir, std::uint64_t bump) const {

@@ -38,6 +38,8 @@ class EtcdFiles {
     // Shows that etcd has run on a restore even if it kept its log elsewhere.
     [[nodiscard]] std::uint64_t applied_index() const;
 
+    // Errors: damaged, unsupported; no_space, if a member with this quota could take no writes.
+    [[nodiscard]] Result<void> check_quota(std::uint64_t quota) const;
     // Writes the database as a restored data directory of a node. Errors: those of storage::restore().
     [[nodiscard]] Result<void> convert_into(const std::filesystem::path& node_dir, std::uint64_t bump) const;
 

@@ -41,7 +41,6 @@ class PeerPlanner {
                                 &PeerPlanner::choose_members, &PeerPlanner::add_tls})
             if (Result<void> done = (this->*step)(); !done) return done;
         add_members();
-        if (Result<void> checked = check_witness(); !checked) return checked;
         return add_own_address();
     }
 
@@ -235,16 +234,6 @@ class PeerPlanner {
         if (joins_) plan_.set(settings_, flags_.join, {others, shown});
         if (!joins_) plan_.set(settings_, flags_.initial_cluster, {founders, shown});
         if (state_ == "migration") plan_.set(settings_, flags_.api.await_migration, {true, "true"});
-    }
-
-    // This must precede the conversion of the data directory.
-    [[nodiscard]] Result<void> check_witness() const {
-        if (settings_.is_on("witness") && (directory_.is_restored || is_forced()))
-            return settings_.error("witness",
-                                   "a witness holds no data, and takes neither a backup, etcd's directory "
-                                   "nor force-new-cluster; "
-                                   "start it with an empty data directory");
-        return {};
     }
 
     [[nodiscard]] bool listens_only_with_tls() const {

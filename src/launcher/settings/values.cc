@@ -38,6 +38,8 @@ std::optional<std::int64_t> go_integer(std::string digits) {
         base = letter == 'x' ? 16 : letter == 'b' ? 2 : 8;
         digits.erase(0, base != 8 || letter == 'o' ? 2 : 1);
     }
+    // Some of etcd's flags are unsigned, and their highest value stands for "never".
+    if (parse_whole<std::uint64_t>(digits, base) > std::uint64_t{INT64_MAX}) return INT64_MAX;
     return parse_whole<std::int64_t>(digits, base);
 }
 
@@ -74,7 +76,7 @@ Result<Value> parse_value(Type type, std::string_view text) {
     if (type == Type::number || type == Type::size || type == Type::milliseconds)
         return canonical_number(text);
     if (type == Type::duration) {
-        if (const auto time = parse_go_duration(text)) return Value{std::string(text), time->count()};
+        if (const auto time = parse_any_go_duration(text)) return Value{std::string(text), time->count()};
         return is_not(text, "a duration such as 5s or 1m30s");
     }
     for (const std::string_view quote : {"“", "”", "‘", "’"})

@@ -9,7 +9,7 @@ namespace kvbus {
 
 std::optional<EtcdUrl> etcd_url_of(std::string_view text) {
     constexpr std::string_view separator = "://";
-    const std::string_view protocol = text.substr(0, text.find(separator));
+    const std::string protocol = lower_case(text.substr(0, text.find(separator)));
     std::string rest(text.substr(std::min(text.size(), protocol.size() + separator.size())));
     if (rest.ends_with('/')) rest.pop_back();
     if (protocol == "unix" || protocol == "unixs") {

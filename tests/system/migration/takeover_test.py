@@ -3,6 +3,7 @@ import json
 import socket
 
 from backups.fixture import refuses, restore, run_etcd, save_and_go_on
+from etcd_api.fixture import b64
 from etcd_member.fixture import KVBUS_ETCD, READY, MemberCase
 from harness.conditions import HOST
 
@@ -18,9 +19,12 @@ class Takeover(MemberCase):
         reply = json.loads(self.ctl("m1", f"{user} get '' --prefix -w json"))
         return reply["header"]["revision"], reply["kvs"]
 
+    def command(self, *flags):
+        return " ".join([str(KVBUS_ETCD), *self.flags_of("m1"), *flags])
+
     def refuses_untouched(self, text, advises_conversion=True):
         before = self.sh("find m1.etcd -printf '%p %s %T@\\n'")
-        done = self.attempt(" ".join([str(KVBUS_ETCD), *self.flags_of("m1")]))
+        done = self.attempt(self.command())
         self.assertIn(text, done.stderr.decode())
         self.assertEqual((done.returncode, b"kvctl snapshot convert" in done.stderr), (1, advises_conversion))
         self.assertEqual(self.sh("find m1.etcd -printf '%p %s %T@\\n'"), before)
@@ -36,7 +40,7 @@ class Takeover(MemberCase):
         checksums = self.sh(f"cd m1.etcd/member; {CHECKSUMS}")
 
         # The first start fails after the import, and the second one has no flags for a first start.
-        self.says(" ".join([str(KVBUS_ETCD), *self.flags_of("m1"), "--audit-file=no/such/file"]), 3, "no/such/file")
+        self.says(self.command("--audit-file=no/such/file"), 3, "no/such/file")
         self.run_member("m1")
         self.assertEqual(self.contents(root), before)
         self.assertEqual(self.ctl("m1", f"{root} get a --rev 2 --print-value-only"), "old")
@@ -90,7 +94,32 @@ class Takeover(MemberCase):
         self.stop("etcd")
         with socket.create_server((HOST, self.ports["m1"])):
             refuses(self, "m1", "listen-client-urls")
+        with socket.create_server((HOST, self.port_of("pages"))):
+            self.says(self.command(f"--listen-http={HOST}:{self.port_of('pages')}"), 1, "listen-http")
         run_etcd(self, "m1")
+
+    def test_a_witness_leaves_the_directory_to_etcd(self):
+        run_etcd(self, "m1", *self.flags)
+        self.put("key", "", node="m1")
+        self.stop("etcd")
+        for command in (self.command("--witness"), "KVD_WITNESS=true " + self.command()):
+            self.says(command, 1, "a witness holds no data")
+        run_etcd(self, "m1")
+
+    def test_keys_above_the_quota_leave_the_directory_to_etcd(self):
+        quota = f"--quota-backend-bytes={2 << 20}"
+        run_etcd(self, "m1", *self.flags, quota)
+        for first in range(0, 14_000, 125):
+            self.call("kv/txn", {"success": [{"request_put": {"key": b64(str(number))}} for number in range(first, first + 125)]}, node="m1")
+        self.stop("etcd")
+        self.says(self.command(quota), 1, "kvbus has a quota of 2 MiB, and etcd's keys and leases take 105 % of it")
+        run_etcd(self, "m1", quota)
+        self.put("key", "", node="m1")
+        self.stop("etcd")
+        self.run_member("m1", f"--quota-backend-bytes={3 << 20}")
+        self.put("key", "", node="m1")
+        self.assertEqual(self.ctl("m1", "get 0 --rev 2 --keys-only").strip(), "0")
+        self.assertNotIn("will compact", self.log("m1"))
 
     def test_an_alarm_and_keys_of_api_v2_are_not_dropped(self):
         run_etcd(self, "m1", *self.flags)

@@ -37,6 +37,12 @@ TEST(Plan, HasTheDefaultsOfEtcd) {
                 HasSubstr("--advertise-etcd=http://127.0.0.1:1 "));
 }
 
+TEST(Plan, TakesUnusualValuesAsEtcdDoes) {
+    EXPECT_THAT(planned("--listen-client-urls HTTP://a:1"), HasSubstr("--listen-client-urls=http://a:1 "));
+    EXPECT_EQ(planned("--watch-progress-notify-interval=-1s"), planned(""));
+    EXPECT_EQ(planned("--export-db-timeout=-1s"), "error: --export-db-timeout: must not be negative");
+}
+
 TEST(Plan, ErrorsAboutAddressesUseTheTermsOfEtcd) {
     std::string urls = "http://a:1";
     for (int port = 2; port < 100; ++port)
@@ -65,6 +71,8 @@ TEST(Plan, SettingsForTheFirstStartMayBeStaleOrGoneLater) {
 TEST(Plan, CompactionAndQuota) {
     EXPECT_THAT(planned("--auto-compaction-retention 2"), HasSubstr("--history-age=7200s "));
     EXPECT_THAT(planned("--auto-compaction-retention 1m30s"), HasSubstr("--history-age=90s "));
+    EXPECT_EQ(configured("--auto-compaction-retention 100000").history.age_max, std::chrono::days{3650});
+    EXPECT_THAT(planned("--auto-compaction-retention=-1h"), HasSubstr("must be a number of hours"));
     const kvd::Config by_revision =
         configured("--auto-compaction-mode revision --auto-compaction-retention 5");
     EXPECT_EQ(by_revision.api->retained_revisions, 5U);

@@ -20,6 +20,16 @@ TEST(EtcdCommandLine, FollowsTheRulesOfGo) {
               "watch-progress-notify-interval=1m30s");
 }
 
+TEST(EtcdCommandLine, TakesTheValuesThatStandForNever) {
+    EXPECT_EQ(given("--snapshot-count 18446744073709551615")->number("snapshot-count"), INT64_MAX);
+    const auto interval = [](const std::string& text) {
+        return Duration{given("--grpc-keepalive-interval=" + text).value().number("grpc-keepalive-interval")};
+    };
+    EXPECT_EQ(interval("-1s"), std::chrono::seconds{-1});
+    EXPECT_EQ(interval("+1h"), std::chrono::hours{1});
+    EXPECT_EQ(interval("2562047h"), std::chrono::days{3650});
+}
+
 TEST(EtcdCommandLine, NamesEachMistake) {
     for (const auto& [line, message] : std::initializer_list<std::pair<const char*, const char*>>{
              {"--client-cert-auth true", "after an equals sign"},
