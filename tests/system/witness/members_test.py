@@ -134,6 +134,15 @@ class Settings(KvbusEtcdForm):
         self.assertGreater(start.returncode, 0, start.stderr)
         return start.stderr.decode()
 
+    def test_a_witness_by_variable_attempts_no_export(self):
+        found_with_witness(self)
+        self.stop("w")
+        flags = [flag for flag in self.flags_of("w") if flag != "--witness"]
+        self.spawn("w", ["env", "KVD_WITNESS=true", KVBUS_ETCD, *flags], is_member=True)
+        self.await_metric("w", "kvbus_raft_has_leader", bool)
+        self.stop("w")
+        self.assertNotIn("member/snap/db", self.log("w"))
+
     def test_a_directory_keeps_its_role(self):
         found_with_witness(self)
         put(self, "n1", b"a")
