@@ -43,6 +43,10 @@ class Reader(unittest.TestCase):
         self.boot(members, *files)
         self.follow(INSTALL, everywhere=range(members + 1))
 
+    def go_back_to(self, host, version, programs):
+        self.sh(host, f"mv {programs} /usr/bin && sed -i '/^Package: kvbus$/,/^$/s/^Version: .*/Version: {version}/' /var/lib/dpkg/status")
+        self.sh(host, "rm -f /var/cache/apt/*.bin")  # The cache misses an edit that keeps the file's size and its time in seconds.
+
     def sh(self, host, script):
         status, output = self.hosts.run(host, script)
         self.assertEqual(status, 0, f"{script}\n{output}{self.hosts.journals() if status else ''}")
@@ -168,7 +172,7 @@ class Kvd(BothPrograms, Reader):
         self.sh(0, "kvctl keys create n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 && rm .config/kvbus/kvctl.key")
         for host in (1, 2, 3):
             self.sh(0, f"sed -i /^require-keys/d n{host}/kvd.toml && scp n{host}/kvd.toml root@10.0.0.{host}:/etc/kvbus/ && rm -r n{host}")
-            self.sh(host, "mv kvd /usr/bin && sed -i '/^Package: kvbus$/,/^$/s/^Version: .*/Version: 0.12.5/' /var/lib/dpkg/status")
+            self.go_back_to(host, "0.12.5", "kvd")
         for host in (1, 2, 3):
             self.sh(host, "systemctl start --no-block kvd")
         self.exports = "export KVCTL_ENDPOINTS=10.0.0.1:4370,10.0.0.2:4370,10.0.0.3:4370\n"
@@ -202,7 +206,7 @@ class KvbusEtcd(BothPrograms, Reader):
             self.skipTest("ctest -R build_recent_release builds the older kvbus-etcd")
         self.boot_and_install(3, recent / "kvbus-etcd", recent / "kvd", recent / "kvetcd")
         for host in (1, 2, 3):
-            self.sh(host, "mv kvbus-etcd kvd kvetcd /usr/bin && sed -i '/^Package: kvbus$/,/^$/s/^Version: .*/Version: 0.18.1/' /var/lib/dpkg/status")
+            self.go_back_to(host, "0.18.1", "kvbus-etcd kvd kvetcd")
         self.follow(BOOTSTRAP, edits={"kvctl": "etcdctl"})
         self.follow("migration-by-snapshot")  # Its command is also the backup of a release before 0.22.
         self.follow("rolling-upgrade", "enable-authentication", "add-a-user-and-a-role", "passwords-and-token-expiry")
