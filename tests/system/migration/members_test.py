@@ -105,6 +105,8 @@ class Members(MigrationCase):
         self.start_kvbus("--quota-backend-bytes=2097152")
         for key in "ab":
             self.put(key, "v" * 990_000, node="m1")
+        self.says(self.migrate("--dry-run"), 0, "take 95 % of it, or 95 % with their history, so kvbus will compact")
+        self.call("kv/compaction", {"revision": 3, "physical": True}, node="m1")
         self.says(self.migrate("--dry-run"), 0, "take 95 % of it; raise")
         for _ in range(80):
             self.call("lease/grant", {"TTL": 600}, node="m1")
