@@ -61,6 +61,7 @@ shard_asan_system() {
         'HugePagesTest.*' # tests glibc's allocator, which AddressSanitizer replaces
         bundled_loader kvbench_test # start the kvd of their own build, or its loader
         endurance_test memory_quick etcd_member_memory large_replies_budget # bound the growth of memory
+        integrity_memory # searches a member's whole address space
         LogTest.HasTheLastWordsOfALibrary # aborts the node on purpose
     )
     # Tests preload libraries of their own. UBSan ignores log_path, so it aborts, and AddressSanitizer reports that.
