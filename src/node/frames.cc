@@ -277,7 +277,7 @@ void Node::peer_frame(Instant now, std::string_view bytes, std::string_view key)
 
 // Returns why the frame is dropped, or nothing.
 std::string_view Node::State::check_founding(Instant now, const wire::PeerFrame& frame) {
-    const FoundingGuard::Verdict verdict = founding.judge(frame);
+    const FoundingGuard::Verdict verdict = founding.judge(now, frame);
     if (verdict == FoundingGuard::Verdict::accept) return {};
     if (verdict == FoundingGuard::Verdict::foreign) {
         snapshots.need_own_state();  // The alarm describes the state.

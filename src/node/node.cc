@@ -400,6 +400,7 @@ void Node::fetched(Instant now, const raft::LogFetch& fetch, std::vector<raft::E
 void Node::peer_lost(Instant now, NodeId peer) {
     state_->replica.core.peer_lost(now, peer);
     state_->membership.on_peer_lost(peer);
+    state_->founding.on_peer_lost(peer);
     state_->health.on_peer_lost(peer);
 }
 void Node::published(Instant now, const wire::SnapshotManifest& manifest, raft::EntryId log_start) {

@@ -1,7 +1,6 @@
 #include "node/health/foreign_peers.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "base/text.h"
@@ -9,11 +8,6 @@
 #include "wire/limits.h"
 
 namespace kvbus::node {
-namespace {
-
-constexpr Duration remembered_for = std::chrono::seconds{30};
-
-}  // namespace
 
 void ForeignPeers::greeted(Instant now, NodeId from, const wire::Greeting& greeting) {
     const std::string place =

@@ -2,6 +2,7 @@
 // Owned by the loop thread.
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,8 @@ namespace kvbus::node {
 
 class ForeignPeers {
   public:
+    static constexpr Duration remembered_for = std::chrono::seconds{30};
+
     void greeted(Instant now, NodeId from, const wire::Greeting& greeting);
     void forget(NodeId node);
     [[nodiscard]] bool contains(NodeId node) const;

@@ -6,6 +6,7 @@
 #include "base/mutant.h"
 #include "base/sometimes.h"
 #include "machine/mix.h"
+#include "node/health/foreign_peers.h"
 #include "node/membership/member_plan.h"
 
 namespace kvbus::node {
@@ -73,6 +74,7 @@ raft::EntryId FoundingGuard::last_before_no_ops() const {
 }
 
 void FoundingGuard::turn(Instant now) {
+    std::erase_if(proofs_, [&](const auto& proof) { return proof.second.expires <= now; });
     raft::Core& core = replica_.core;
     if (allows_proposals() || !replica_.leads()) return;
     const Term term = replica_.role.term;
@@ -100,14 +102,14 @@ std::optional<wire::LogIdentity> FoundingGuard::identity_for(NodeId receiver) co
     if (config_.founding_id == 0 || config_.raft.is_witness) return std::nullopt;
     const Index commit = replica_.core.commit();
     if (epochs().empty()) return wire::LogIdentity{.commit = commit};
-    const auto proof = contradicted_at_.find(receiver);
+    const auto proof = proofs_.find(receiver);
     const auto uncommitted = std::ranges::upper_bound(epochs_, commit, {}, &wire::Epoch::index);
     const bool has_both = uncommitted != epochs_.begin() && uncommitted != epochs_.end();
     return wire::LogIdentity{.founding = epochs_.front(),
                              .commit = commit,
                              .newest = epochs_.back(),
                              .commit_term = replica_.core.term_of(commit).value_or(Term{}),
-                             .contradicted_at = proof == contradicted_at_.end() ? Index{} : proof->second,
+                             .contradicted_at = proof == proofs_.end() ? Index{} : proof->second.peer_commit,
                              .newest_committed = has_both ? *std::prev(uncommitted) : wire::Epoch{}};
 }
 
@@ -119,7 +121,7 @@ bool FoundingGuard::ends_beside_epoch(const wire::LogIdentity& other) const {
            });
 }
 
-FoundingGuard::Verdict FoundingGuard::judge(const wire::PeerFrame& frame) {
+FoundingGuard::Verdict FoundingGuard::judge(Instant now, const wire::PeerFrame& frame) {
     const std::optional<wire::LogIdentity>& other = frame.header.log;
     if (config_.founding_id == 0 || config_.raft.is_witness || !other ||
         mutated(Mutant::foundings_not_compared))
@@ -132,10 +134,10 @@ FoundingGuard::Verdict FoundingGuard::judge(const wire::PeerFrame& frame) {
     if (is_proven || differs_in_committed_epoch(epochs_, commit, *other) ||
         (known_difference && ends_beside_epoch(*other))) {
         sometimes(Sometimes::frame_of_another_founding);
-        contradicted_at_[frame.header.from] = other->commit;
+        proofs_[frame.header.from] = {other->commit, now + ForeignPeers::remembered_for};
         return Verdict::foreign;
     }
-    contradicted_at_.erase(frame.header.from);
+    proofs_.erase(frame.header.from);
     // A frame names only the newest epoch, so the node with the shorter log may lack the proof.
     if (other->contradicted_at && other->contradicted_at <= commit) return Verdict::foreign;
     if (!known_difference) return Verdict::accept;

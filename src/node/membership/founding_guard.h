@@ -20,8 +20,9 @@ class FoundingGuard {
     FoundingGuard(const Config& config, Replica& replica) : config_(config), replica_(replica) {}
 
     void will_apply(const raft::Entry& entry);
-    // A new leader begins its epoch.
+    // Expires proofs, and begins the epoch of a new leader.
     void turn(Instant now);
+    void on_peer_lost(NodeId peer) { proofs_.erase(peer); }
     [[nodiscard]] bool allows_proposals() const;
 
     [[nodiscard]] std::optional<wire::LogIdentity> identity_for(NodeId receiver) const;
@@ -31,9 +32,16 @@ class FoundingGuard {
         drop,     // The sender is either deposed or foreign, and must not change this log.
         foreign,  // Both nodes have committed entries that contradict each other.
     };
-    [[nodiscard]] Verdict judge(const wire::PeerFrame& frame);
+    [[nodiscard]] Verdict judge(Instant now, const wire::PeerFrame& frame);
 
   private:
+    // A proof concerns one process of a peer, so it ends like the alarm. Otherwise it would stop that peer's
+    // next process, which may have the right log again and no reason to write to this node.
+    struct Proof {
+        Index peer_commit;
+        Instant expires;
+    };
+
     [[nodiscard]] const std::vector<wire::Epoch>& epochs() const;
     [[nodiscard]] raft::EntryId last_before_no_ops() const;
     [[nodiscard]] bool ends_beside_epoch(const wire::LogIdentity& other) const;
@@ -43,9 +51,9 @@ class FoundingGuard {
     Replica& replica_;
     raft::EntryId before_no_ops_;  // Only no-ops follow this entry, up to the next one.
     raft::EntryId last_no_op_;
-    Term epoch_term_;  // This node has committed its epoch as the leader of that term.
-    std::map<NodeId, Index> contradicted_at_;  // It lists the peers whose last frame proved them foreign.
-    mutable Blob directory_;                   // epochs_ caches the decoded form of these bytes.
+    Term epoch_term_;                 // This node has committed its epoch as the leader of that term.
+    std::map<NodeId, Proof> proofs_;  // It lists the peers whose last frame proved them foreign.
+    mutable Blob directory_;          // epochs_ caches the decoded form of these bytes.
     mutable std::vector<wire::Epoch> epochs_;
 };
 

@@ -203,6 +203,40 @@ TEST_F(Founding, OneSideServesOnceTheOtherHasStopped) {
     EXPECT_EQ(write(3, "new"), Code::ok);
 }
 
+// Node 2 ran with an empty disk, and has its own disk back. Node 3 no longer hears node 2, like a member that
+// is being removed.
+TEST_F(Founding, AProofAgainstAnEndedProcessDoesNotStopItsSuccessor) {
+    cluster.elect(1);
+    ASSERT_EQ(write(1, "old"), Code::ok);
+    cluster.cut(3);
+    const wire::Epoch foreign{founding_at(1).id + 2, founding_at(1).index};
+    const wire::PeerHeader header{
+        .cluster = cluster.cluster(),
+        .from = NodeId{2},
+        .to = NodeId{3},
+        .log = wire::LogIdentity{.founding = foreign, .commit = foreign.index, .newest = foreign}};
+    const auto health_after_next_greeting = [&] {
+        cluster.advance(seconds{2});
+        std::string newest;
+        for (const std::string& frame : cluster.sent<wire::Greeting>(3))
+            if (wire::decode_peer_frame(frame)->header.to == NodeId{2}) newest = frame;
+        cluster.deliver(2, newest);
+        cluster.settle();
+        return cluster.node(2).health();
+    };
+    for (const bool is_crash_detected : {true, false}) {
+        cluster.deliver(3, wire::encode_peer_frame(header, raft::Message{Term{1}, raft::AppendReply{}}));
+        ASSERT_EQ(health_after_next_greeting(), Health::split);
+        if (is_crash_detected) {
+            cluster.node(3).peer_lost(cluster.now(), NodeId{2});
+        } else {
+            cluster.advance(seconds{30});
+        }
+        EXPECT_NE(health_after_next_greeting(), Health::split) << is_crash_detected;
+        EXPECT_EQ(write(2, "later"), Code::ok);
+    }
+}
+
 TEST_F(Founding, AnUpgradedClusterGetsOneAndKeepsItThroughARollback) {
     restart_all_as_release(false);
     ASSERT_EQ(write(1, "old"), Code::ok);
