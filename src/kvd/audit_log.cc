@@ -8,7 +8,6 @@
 
 #include "base/log.h"
 #include "base/write_within.h"
-#include "net/descriptor.h"
 
 namespace kvbus::kvd {
 
@@ -16,6 +15,11 @@ namespace {
 
 int open_to_append(const std::string& path) {
     return ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK, 0600);
+}
+
+Error failure_to_open(const std::string& path) {
+    return {Code::invalid_argument, "--audit-file: " + system_failure("open " + path).message +
+                                        "; name a file in a directory that kvd may write"};
 }
 
 // JSON allows U+0080 to U+009F as they are, but a terminal may act on them.
@@ -54,9 +58,7 @@ Result<std::unique_ptr<AuditLog>> AuditLog::open(const std::string& path, const 
     // The writer needs the descriptor for as long as the process lasts. A pipe without a reader is refused.
     log->path_ = path;
     const int fd = log->fd_ = open_to_append(path);
-    if (fd < 0)
-        return Error{Code::invalid_argument, "--audit-file: " + system_failure("open " + path).message +
-                                                 "; name a file in a directory that kvd may write"};
+    if (fd < 0) return failure_to_open(path);
     const auto lost_line = [node](std::uint64_t lost) {
         const node::AuditRecord gap{
             .action = "audit", .target = "lines were lost", .result = Code::io, .left_out = lost};
@@ -64,6 +66,13 @@ Result<std::unique_ptr<AuditLog>> AuditLog::open(const std::string& path, const 
     };
     log->file_ = std::make_unique<LogWriter>(fd, LogWriter::Options{.lost_line = lost_line});
     return log;
+}
+
+Result<Descriptor> AuditLog::try_open(const std::string& path) {
+    if (path.empty()) return Descriptor();
+    Descriptor file(open_to_append(path));
+    if (!file) return failure_to_open(path);
+    return file;
 }
 
 AuditLog::~AuditLog() {

@@ -8,6 +8,7 @@
 #include <kvbus/error.h>
 
 #include "base/log_writer.h"
+#include "net/descriptor.h"
 #include "node/node.h"
 
 namespace kvbus::kvd {
@@ -20,6 +21,8 @@ class AuditLog {
     // An empty path selects the node's log. Errors: invalid_argument.
     [[nodiscard]] static Result<std::unique_ptr<AuditLog>> open(const std::string& path,
                                                                 const std::string& node);
+    // Fails as open() does, but starts no thread. The reader of a pipe may exit when the descriptor closes.
+    [[nodiscard]] static Result<Descriptor> try_open(const std::string& path);
     ~AuditLog();  // Waits briefly for unwritten records.
 
     void write(const node::AuditRecord& record);

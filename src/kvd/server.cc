@@ -162,6 +162,11 @@ void prepare_process(const Config& config) {
     if (config.is_witness) shrink_footprint();
 }
 
+Result<void> check_archive_dir(const Config& config) {
+    const auto archive = open_archive(config);
+    return archive ? Result<void>{} : archive.error();
+}
+
 Result<void> serve(const Config& config, const CommandLine& line) {
     KV_CHECK((config.form == MemberForm::kvbus_etcd) == (config.network != nullptr));
     KV_CHECK(follows_etcd(config.form) == config.sockets.has_value());

@@ -8,6 +8,9 @@ namespace kvbus::kvd {
 void begin_log(const Result<Config>& config, const CommandLine& line);  // with the warnings about both
 void prepare_process(const Config& config);                             // before it has a second thread
 
+// Fails as serve() would on the archive's directory. Starts no thread.
+[[nodiscard]] Result<void> check_archive_dir(const Config& config);
+
 // Serves until SIGTERM or SIGINT. An error when the node cannot start.
 [[nodiscard]] Result<void> serve(const Config& config, const CommandLine& line);
 

@@ -16,6 +16,7 @@
 #include "etcd/version.h"
 #include "http/listener.h"
 #include "kvd/api/api_settings.h"
+#include "kvd/audit_log.h"
 #include "kvd/exit_status.h"
 #include "kvd/huge_pages.h"
 #include "kvd/running/rebuild.h"
@@ -116,7 +117,6 @@ void export_database(Exporter& exporter, std::optional<node::FinalState> state) 
                  ". Copy all of the directory 'member' instead");
 }
 
-// After a takeover etcd no longer starts on the directory, so the likely failures come first.
 Result<void> check_ports(const kvd::Config& config) {
     const etcd::Options& api = *config.api;
     for (const auto& [urls, flag] :
@@ -124,6 +124,14 @@ Result<void> check_ports(const kvd::Config& config) {
         for (const EtcdUrl& url : *urls)
             if (Result<void> usable = http::Listener::try_bind(url.address, flag); !usable) return usable;
     return config.listen_http ? http::Listener::try_bind(*config.listen_http, "listen-http") : Result<void>{};
+}
+
+// After a takeover etcd no longer starts on the directory, so the likely failures come first.
+// Returns the audit file, which must stay open until the node has opened it too: it may be a pipe.
+Result<Descriptor> check_takeover(const kvd::Config& config) {
+    Result<void> usable = check_ports(config);
+    if (usable) usable = kvd::check_archive_dir(config);
+    return usable ? kvd::AuditLog::try_open(config.audit_file) : usable.error();
 }
 
 // The plan cannot tell: a KVD_ variable or kvd's file may make the member a witness.
@@ -151,8 +159,10 @@ int run_member(const Plan& plan, DataDirectory& directory, const DirectoryState&
     if (!network) return fail(network.error());
     Result<void> prepared = check_witness(*config, plan, state);
     if (prepared && !directory.has_started_before()) prepared = kvd::check_api_files(*config);
-    if (prepared && directory.takes_over()) prepared = check_ports(*config);
-    if (prepared) prepared = directory.prepare(plan, config->memory_limit_bytes);
+    if (!prepared) return fail(prepared.error());
+    Result<Descriptor> audit_file = directory.takes_over() ? check_takeover(*config) : Descriptor();
+    if (!audit_file) return fail(audit_file.error(), kvd::exit_status_of(audit_file.error().code));
+    prepared = directory.prepare(plan, config->memory_limit_bytes);
     if (!prepared) return fail(prepared.error());
     while_preparing.reset();
 
@@ -163,6 +173,7 @@ int run_member(const Plan& plan, DataDirectory& directory, const DirectoryState&
     bool has_loaded = false;
     config->on_loaded = [&](node::LogPosition loaded) {
         has_loaded = true;
+        *audit_file = Descriptor();
         return directory.on_loaded(loaded);
     };
     config->argv = argv;

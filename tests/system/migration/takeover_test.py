@@ -1,6 +1,9 @@
 """A stopped etcd with one member is taken over by exchanging the binary."""
 import json
+import os
+import select
 import socket
+import threading
 
 from backups.fixture import refuses, restore, run_etcd, save_and_go_on
 from etcd_api.fixture import b64
@@ -39,8 +42,10 @@ class Takeover(MemberCase):
         self.stop("etcd")
         checksums = self.sh(f"cd m1.etcd/member; {CHECKSUMS}")
 
-        # The first start fails after the import, and the second one has no flags for a first start.
-        self.says(self.command("--audit-file=no/such/file"), 3, "no/such/file")
+        # The first start fails after the import, which removes etcd.partial. The second one has no flags for a first start.
+        self.sh("mkdir m1.etcd/member/etcd.partial")
+        self.says(self.command("--audit-file=m1.etcd/member/etcd.partial/audit"), 3, "etcd.partial/audit")
+        self.assertTrue((self.dir / "m1.etcd/member/etcd").is_dir())
         self.run_member("m1")
         self.assertEqual(self.contents(root), before)
         self.assertEqual(self.ctl("m1", f"{root} get a --rev 2 --print-value-only"), "old")
@@ -97,6 +102,32 @@ class Takeover(MemberCase):
         with socket.create_server((HOST, self.port_of("pages"))):
             self.says(self.command(f"--listen-http={HOST}:{self.port_of('pages')}"), 1, "listen-http")
         run_etcd(self, "m1")
+
+    def test_an_unusable_audit_file_or_archive_leaves_the_directory_to_etcd(self):
+        run_etcd(self, "m1", *self.flags)
+        self.put("key", "", node="m1")
+        self.stop("etcd")
+        self.sh("touch file")
+        for flag, path in (("--audit-file", "no/such/file"), ("--archive-dir", "file")):
+            self.says(self.command(f"{flag}={path}"), 3, flag)
+            self.assertFalse((self.dir / "m1.etcd/member/etcd").exists(), flag)
+        run_etcd(self, "m1")
+
+    def test_the_reader_of_an_audit_pipe_sees_no_end_of_file(self):
+        run_etcd(self, "m1", *self.flags)
+        self.put("key", "", node="m1")
+        self.stop("etcd")
+        os.mkfifo(self.dir / "audit")
+        pipe = os.open(self.dir / "audit", os.O_RDONLY | os.O_NONBLOCK)
+        self.addCleanup(os.close, pipe)
+        poller = select.poll()
+        poller.register(pipe, select.POLLHUP)
+        until_end_of_file = threading.Thread(target=poller.poll, daemon=True)
+        until_end_of_file.start()
+        self.run_member("m1", "--audit-file=audit", "--archive-dir=archive")
+        self.assertTrue(until_end_of_file.is_alive())
+        self.stop("m1")
+        until_end_of_file.join()
 
     def test_a_witness_leaves_the_directory_to_etcd(self):
         run_etcd(self, "m1", *self.flags)
