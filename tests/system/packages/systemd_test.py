@@ -58,6 +58,10 @@ class UnderSystemd(unittest.TestCase):
     def leader(self):
         return next(name for name in NODES if self.property(f"kvd@{name}", "StatusText").startswith("leader"))
 
+    def levels(self, kvctl):
+        fields = self.machine.sh(f"{kvctl} {ENDPOINTS} endpoint status -w fields")
+        return [int(level) for level in re.findall(r'"Level" : (\d+)', fields)]
+
     def test_from_the_oldest_release_to_a_purge(self):
         if not (OLDER / "kvd").exists():
             self.skipTest("ctest -R build_older_release builds the older release")
@@ -90,7 +94,7 @@ class UnderSystemd(unittest.TestCase):
 
     def upgrade_under_load(self):
         machine = self.machine
-        self.assertEqual(machine.sh(f"./kvctl {ENDPOINTS} endpoint status -w fields | grep -c '\"Level\" : 1'"), "3")
+        self.assertEqual(self.levels("./kvctl"), [1, 1, 1])
         pids = [self.property(f"kvd@{name}", "MainPID") for name in NODES]
         machine.sh(f"systemd-run -u load /root/kvbench put {ENDPOINTS} --rate 2000 --keys 1000 --seconds 900")
         shell = self.enterContext(KvctlShell(machine.command(f"exec ./kvctl {ENDPOINTS} --command-timeout 30s repl")))
@@ -101,7 +105,7 @@ class UnderSystemd(unittest.TestCase):
         for name in NODES:
             machine.sh(f"systemctl restart kvd@{name}")
             self.await_health()
-        wait_for(lambda: '"Level" : 1' not in machine.sh(f"kvctl {ENDPOINTS} endpoint status -w fields"), machine.journal)
+        wait_for(lambda: min(self.levels("kvctl")) > 1, machine.journal)
         machine.sh(f"systemctl restart kvd@{self.leader()}")
         self.await_health()
         count = len(increments.finish())
