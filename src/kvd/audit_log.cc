@@ -17,11 +17,6 @@ int open_to_append(const std::string& path) {
     return ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK, 0600);
 }
 
-Error failure_to_open(const std::string& path) {
-    return {Code::invalid_argument, "--audit-file: " + system_failure("open " + path).message +
-                                        "; name a file in a directory that kvd may write"};
-}
-
 // JSON allows U+0080 to U+009F as they are, but a terminal may act on them.
 std::string with_c1_escaped(std::string json) {
     for (auto at = json.find('\xc2'); at != json.npos; at = json.find('\xc2', at + 1))
@@ -55,23 +50,25 @@ Result<std::unique_ptr<AuditLog>> AuditLog::open(const std::string& path, const 
     auto log = std::make_unique<AuditLog>();
     log->node_ = node;
     if (path.empty()) return log;
-    // The writer needs the descriptor for as long as the process lasts. A pipe without a reader is refused.
+    Result<Descriptor> file = open_file(path);
+    if (!file) return file.error();
     log->path_ = path;
-    const int fd = log->fd_ = open_to_append(path);
-    if (fd < 0) return failure_to_open(path);
+    log->fd_ = file->release();  // The writer needs the descriptor for as long as the process lasts.
     const auto lost_line = [node](std::uint64_t lost) {
         const node::AuditRecord gap{
             .action = "audit", .target = "lines were lost", .result = Code::io, .left_out = lost};
         return audit_line(gap, node, std::chrono::system_clock::now()) + "\n";
     };
-    log->file_ = std::make_unique<LogWriter>(fd, LogWriter::Options{.lost_line = lost_line});
+    log->file_ = std::make_unique<LogWriter>(log->fd_, LogWriter::Options{.lost_line = lost_line});
     return log;
 }
 
-Result<Descriptor> AuditLog::try_open(const std::string& path) {
+Result<Descriptor> AuditLog::open_file(const std::string& path) {
     if (path.empty()) return Descriptor();
     Descriptor file(open_to_append(path));
-    if (!file) return failure_to_open(path);
+    if (!file)
+        return Error{Code::invalid_argument, "--audit-file: " + system_failure("open " + path).message +
+                                                 "; name a file in a directory that kvd may write"};
     return file;
 }
 

@@ -21,8 +21,8 @@ class AuditLog {
     // An empty path selects the node's log. Errors: invalid_argument.
     [[nodiscard]] static Result<std::unique_ptr<AuditLog>> open(const std::string& path,
                                                                 const std::string& node);
-    // Fails as open() does, but starts no thread. The reader of a pipe may exit when the descriptor closes.
-    [[nodiscard]] static Result<Descriptor> try_open(const std::string& path);
+    // The part of open() that can fail; it starts no thread. A pipe without a reader is refused.
+    [[nodiscard]] static Result<Descriptor> open_file(const std::string& path);
     ~AuditLog();  // Waits briefly for unwritten records.
 
     void write(const node::AuditRecord& record);

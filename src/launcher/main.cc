@@ -131,7 +131,7 @@ Result<void> check_ports(const kvd::Config& config) {
 Result<Descriptor> check_takeover(const kvd::Config& config) {
     Result<void> usable = check_ports(config);
     if (usable) usable = kvd::check_archive_dir(config);
-    return usable ? kvd::AuditLog::try_open(config.audit_file) : usable.error();
+    return usable ? kvd::AuditLog::open_file(config.audit_file) : usable.error();
 }
 
 // The plan cannot tell: a KVD_ variable or kvd's file may make the member a witness.

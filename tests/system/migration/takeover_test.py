@@ -8,6 +8,7 @@ import threading
 from backups.fixture import refuses, restore, run_etcd, save_and_go_on
 from etcd_api.fixture import b64
 from etcd_member.fixture import KVBUS_ETCD, READY, MemberCase
+from harness.cluster import wait_for
 from harness.conditions import HOST
 
 CHECKSUMS = "find snap wal -type f | sort | xargs sha256sum"
@@ -127,7 +128,7 @@ class Takeover(MemberCase):
         self.run_member("m1", "--audit-file=audit", "--archive-dir=archive")
         self.assertTrue(until_end_of_file.is_alive())
         self.stop("m1")
-        until_end_of_file.join()
+        wait_for(lambda: not until_end_of_file.is_alive(), lambda: "the end of the pipe")
 
     def test_a_witness_leaves_the_directory_to_etcd(self):
         run_etcd(self, "m1", *self.flags)
