@@ -105,15 +105,20 @@ TEST_F(VerificationTest, ANodeWithAnotherHistoryIsFoundServesNothingAndCanBeRebu
         return refused ? "" : refused.message();
     });
     EXPECT_EQ(kvctl({"endpoint", "health"}).status(), exit_unhealthy);
-    EXPECT_TRUE(fs::exists(cluster_.data_dir(2) / "CORRUPT"));
-    {
-        Client reader({.endpoints = {cluster_.client_url(2)},
-                       .timeout = std::chrono::milliseconds{500},
-                       .stay_on_endpoints = true});
+    // The disk thread writes the mark after the alarm is raised.
+    harness::wait_for("the mark on disk", harness::patience, [&]() -> std::string {
+        return fs::exists(cluster_.data_dir(2) / "CORRUPT") ? "" : "there is none";
+    });
+    // The client repeats a refused read until its timeout. On a busy machine, that may pass before any reply.
+    Client reader({.endpoints = {cluster_.client_url(2)},
+                   .timeout = std::chrono::milliseconds{500},
+                   .stay_on_endpoints = true});
+    harness::wait_for("n3 to refuse a read", harness::patience, [&]() -> std::string {
         const auto read = reader.get("key", {.serializable = true});
-        ASSERT_FALSE(read.ok());
-        EXPECT_NE(read.error().message.find("differs"), std::string::npos) << read.error().message;
-    }
+        EXPECT_FALSE(read.ok());
+        return read.ok() || read.error().message.find("differs") != std::string::npos ? ""
+                                                                                      : read.error().message;
+    });
     Client client({.endpoints = {cluster_.client_url(0), cluster_.client_url(1)}});
     EXPECT_EQ(get(client, "key"), "right");
     put(client, "after", "it");

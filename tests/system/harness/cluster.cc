@@ -115,6 +115,15 @@ void Cluster::start_all() {
         start(i);
     for (int i = 0; i < options_.nodes; ++i)
         wait_until_serving(i);
+    // A member that is killed before its first entry is durable returns as a newcomer, and withholds its
+    // vote.
+    for (int i = 0; i < options_.nodes; ++i) {
+        wait_for(name(i) + " to store an entry", patience, [&]() -> std::string {
+            const auto status = this->status(i);
+            if (!status.ok()) return status.error().message;
+            return status->durable > 0 ? "" : "its log is empty";
+        });
+    }
 }
 
 std::unique_ptr<Process> Cluster::release(int node) {
