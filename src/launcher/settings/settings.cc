@@ -1,6 +1,7 @@
 #include "launcher/settings/settings.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/check.h"
@@ -61,10 +62,25 @@ Result<void> note_unknown(EtcdSettings& settings, const Variable& variable) {
     return {};
 }
 
+// These settings keep data off a machine or off its disk, so ignoring one cannot be undone.
+constexpr std::array<std::string_view, 4> privacy_settings{"witness", "initial-witness", "disk-history",
+                                                           "disk-history-skip"};
+
+// Images and scripts have ETCD_ variables of their own, which may happen to have the name of one of kvbus's.
+Result<void> note_own_setting(EtcdSettings& settings, const Variable& variable) {
+    const std::string message = variable.name + " is not a setting of etcd";
+    const std::string meant = "KVD_" + variable.name.substr(variable_prefix.size());
+    if (std::ranges::count(privacy_settings, flag_name_of(variable)) > 0)
+        return invalid_input(message + "; rename it to " + meant + ", or unset it");
+    settings.warnings.push_back(message + ", and is ignored; kvbus's own variable is " + meant);
+    return {};
+}
+
 Result<void> add_variable(EtcdSettings& settings, const Variable& variable, bool may_be_shadowed) {
     if (variable.value.empty()) return {};
     const auto flag = find_flag(flag_name_of(variable));
-    if (!flag || flag->group->is_kvbus_only) return note_unknown(settings, variable);
+    if (!flag) return note_unknown(settings, variable);
+    if (flag->group->is_kvbus_only) return note_own_setting(settings, variable);
     if (variable.value.find(" #") != std::string::npos || variable.value.find("\t#") != std::string::npos)
         return invalid_input(variable.name + ": a comment has become part of the value '" + variable.value +
                              "'; move the comment to its own line");

@@ -68,6 +68,14 @@ TEST(EtcdVariables, AMisspeltProtectionStopsTheStartAndThoseOfKubernetesDoNot) {
     EXPECT_EQ(settings->warnings.size(), 5U);
 }
 
+TEST(EtcdVariables, OfKvbussOwnSettingsNameTheRightVariable) {
+    for (const std::string name : {"WITNESS", "INITIAL_WITNESS", "DISK_HISTORY", "DISK_HISTORY_SKIP"})
+        EXPECT_THAT(shown(given("", {"ETCD_" + name + "=true"})), HasSubstr("rename it to KVD_" + name));
+    const auto settings = given("", {"ETCD_LEADER_PRIORITY=1"});
+    ASSERT_EQ(shown(settings), "");
+    EXPECT_THAT(settings->warnings.at(0), HasSubstr("KVD_LEADER_PRIORITY"));
+}
+
 TEST(FlagTable, RefusesUnlessTheValueAsksForNothing) {
     EXPECT_EQ(shown(given("--unsafe-no-fsync=false --proxy off --cors * --wal-dir=")),
               "cors=* proxy=off unsafe-no-fsync=false");
