@@ -1,6 +1,7 @@
 #include "etcd/native/native_streams.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "client/extensions.h"
@@ -14,6 +15,8 @@ constexpr std::size_t unread_native_bytes_max = 1 << 20;
 constexpr std::size_t host_streams_max = native_streams_max * 3 / 4;  // A quarter is kept for other hosts.
 // Refusals are small, and larger replies are not worth decoding twice.
 constexpr std::size_t inspected_bytes_max = 512 << 10;
+// Without a quorum, requests about users wait. The status and the members must still be served behind them.
+constexpr std::size_t undecided_bytes_max = 64 << 10;
 // The node does not say when it has read a request.
 constexpr Duration full_pipes_pause = std::chrono::milliseconds{1};
 
@@ -51,7 +54,7 @@ class NativeStream final : public Handler {
     }
 
     [[nodiscard]] bool is_ready() const override {
-        return undecided_.empty() && (!pipe_ || all_.has_capacity());
+        return undecided_bytes() < undecided_bytes_max && (!pipe_ || all_.has_capacity());
     }
 
     // Returns the bytes that the node has not read.
@@ -124,16 +127,27 @@ class NativeStream final : public Handler {
         call_.send(reply);
     }
 
-    void administer(std::vector<AdministrativeRequest> requests) {
-        undecided_ = std::move(requests);
-        if (!gateway_.root) return decide(false);
+    [[nodiscard]] std::size_t undecided_bytes() const {
         std::size_t bytes = 0;
-        for (const AdministrativeRequest& each : undecided_)
-            bytes += each.as_caller.size() + each.as_root.size();
-        call_.admission().note_kept_size(bytes);
+        for (const auto* requests : {&undecided_, &next_undecided_})
+            for (const AdministrativeRequest& each : *requests)
+                bytes += each.as_caller.size() + each.as_root.size();
+        return bytes;
+    }
+
+    void administer(std::vector<AdministrativeRequest> requests) {
+        std::ranges::move(requests, std::back_inserter(next_undecided_));
+        if (undecided_.empty()) ask_whether_auth_is_off();
+        call_.admission().note_kept_size(undecided_bytes());
+    }
+
+    void ask_whether_auth_is_off() {
+        undecided_ = std::exchange(next_undecided_, {});
+        if (!gateway_.root) return decide(false);
         client::auth_async(gateway_.client, {}, call_.on_result([this](const Result<AuthResult>& auth) {
             decide(auth ? Result<bool>(!auth->state.is_enabled) : auth.error());
-            call_.admission().note_kept_size(0);
+            if (!next_undecided_.empty()) ask_whether_auth_is_off();
+            call_.admission().note_kept_size(undecided_bytes());
             call_.take_requests();
         }));
     }
@@ -159,7 +173,8 @@ class NativeStream final : public Handler {
     NativeStreams& all_;
     std::shared_ptr<FramePipe> pipe_;       // It opens with the first message, when the caller is known.
     std::shared_ptr<FramePipe> root_pipe_;  // It carries administration while authentication is off.
-    std::vector<AdministrativeRequest> undecided_;  // These wait to learn whether it is off.
+    std::vector<AdministrativeRequest> undecided_;       // These wait to learn whether it is off.
+    std::vector<AdministrativeRequest> next_undecided_;  // These arrived after that read had begun.
 };
 
 std::unique_ptr<Handler> open_native(Call& call) {

@@ -5,6 +5,7 @@
 
 #include "kvctl/browse/scope.h"
 #include "kvctl/call_for_each.h"
+#include "kvctl/each_endpoint.h"
 #include "kvctl/lease_lookup.h"
 #include "kvctl/monitor/examination.h"
 #include "kvctl/ui/call.h"
@@ -121,7 +122,7 @@ UiReply ui_locks(const UiCall& call) {
 }
 
 UiReply ui_members(const UiCall& call) {
-    const Result<MemberList> list = call.client.members();
+    const Result<MemberList> list = members_as_advertised(call.globals);
     if (!list) return list.error();
     const Examination seen = examine(call.globals, call.client, list->members);
     const wire::NodeStatus* leader = leader_in(seen.nodes);
