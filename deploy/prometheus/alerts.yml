@@ -28,7 +28,27 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports that new writes may be on one disk only"
-          description: "A member is down or slow; 'kvctl doctor' tells which. Stop no other member until it is back."
+          description: "A member is down, stalled or catching up; 'kvctl doctor' tells which. Stop no other member until it is back."
+      - alert: KvbusWitnessLacksRecord
+        expr: kvbus_witness_lacks_record == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The witness has not stored the record of {{ $labels.instance }}, and may be unable to stand in"
+          description: "'kvctl doctor' tells whether it runs. Stop no member until this ends."
+      - alert: KvbusWitnessDiskNearlyFull
+        expr: kvbus_witness_disk_free_bytes < kvbus_witness_disk_free_min_bytes
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports that the disk of the witness is nearly full"
+          description: "Make room there, or the witness may fail to start again."
+      - alert: KvbusWitnessCertificateExpiresSoon
+        expr: kvbus_witness_certificate_expires_soon == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports that a certificate of the witness needs renewal"
+          description: "'kvctl doctor' names the file."
       - alert: KvbusUnhealthy
         expr: kvbus_healthy == 0
         for: 2m

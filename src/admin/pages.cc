@@ -28,6 +28,9 @@ struct View {
     [[nodiscard]] std::string_view disk_stall() const {
         return report && report->at - report->disk_moved > stall_max ? "the member's disk stands still" : "";
     }
+    [[nodiscard]] std::string_view stand_in() const {
+        return report && report->status.is_stood_in_for != 0 ? wire::stood_in_reason : "";
+    }
     [[nodiscard]] std::string_view stall() const {
         return loop_stall().empty() ? disk_stall() : loop_stall();
     }
@@ -67,7 +70,8 @@ Answer readyz(const View& view) {
                        {"state", view.trouble_if(Health::corrupt)},
                        {"cluster", view.trouble_if(Health::split)},
                        {"leader", view.trouble_if(Health::no_leader)},
-                       {"caught-up", view.trouble_if(Health::behind)}},
+                       {"caught-up", view.trouble_if(Health::behind)},
+                       {"witness", view.stand_in()}},
                       view.is_verbose);
 }
 

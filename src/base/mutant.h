@@ -146,6 +146,16 @@ enum class Mutant : std::uint8_t {
     blank_witness_votes,
     witness_restored_without_confirmation,
     blank_witness_takes_delayed_record,
+    witness_acknowledges_other_record,
+    witness_serves_any_history,
+    witness_lets_floor_sink,
+    witness_not_released_at_stop,
+    witness_asked_before_members,
+
+    // The pace of replication.
+    busy_link_counts_as_silence,
+    slow_disk_counts_as_failed,
+    writers_ignore_catch_up,
 };
 
 #ifdef KVBUS_SIMULATED

@@ -73,7 +73,7 @@ enum class Sometimes : std::uint8_t {
     // raft/replication.cc
     lost_ack_behind_the_window,
     fetch_started,
-    fetch_across_leaders,
+    fetch_beside_entries_in_flight,
     fetch_answer_not_needed,
     fetch_answer_too_late,
     fetch_overtaken_by_compaction,
@@ -182,6 +182,13 @@ enum class Sometimes : std::uint8_t {
     snapshot_installed_without_state,
     log_waits_for_snapshot_queue,
     snapshot_yields_to_memory,
+
+    // Catching up, and witnesses.
+    writes_wait_for_catch_up,
+    log_kept_for_reader,
+    leader_suspects_own_link,
+    witness_released_without_quorum,
+    witness_asked_last,
 
     end
 };

@@ -25,7 +25,8 @@ class ClusterView {
     void note(const Header& header);
     void note(const wire::NodeStatus& status);
     void note(LeaderState state);
-    bool tick(Instant now);  // Returns whether it has polled the local node.
+    bool tick(Instant now);                               // Returns whether it has polled the local node.
+    void refresh_own_status(std::function<void()> done);  // `done` follows the answer, or its timeout.
 
     // The header names the local node once that has answered, and any other node before.
     [[nodiscard]] const Header& header() const { return header_; }

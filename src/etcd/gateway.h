@@ -84,8 +84,8 @@ struct Gateway final : client::Driven {
     const std::unique_ptr<Client> root;  // It exists only with Options::root_key, or under kvbus-etcd.
     std::vector<client::Driven*> client_loops;
     ClusterView cluster{client, tasks, options.endpoints.front(), now};
-    ReadProbe linearizable_probe{client, tasks, options.has_users(), false};
-    ReadProbe serializable_probe{client, tasks, options.has_users(), true};
+    ReadProbe linearizable_probe{client, tasks, cluster, options.has_users(), false};
+    ReadProbe serializable_probe{client, tasks, cluster, options.has_users(), true};
     CertificateUsers certificate_users{client, root.get(), cluster, tasks, shared};
     RenewalBatch renewals;                       // Its callbacks own calls.
     std::vector<std::function<void()>> retries;  // These run at the next tick, and own calls too.

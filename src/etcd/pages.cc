@@ -22,6 +22,8 @@ HealthState health_state_of(const Gateway& gateway) {
         state.is_learner = own->is_learner;
         state.is_witness = own->role == "witness";
         state.is_blank_witness = own->is_blank_witness != 0;
+        state.is_stood_in_for = own->is_stood_in_for != 0;
+        state.has_witness = !own->witnesses.empty();
         for (const Alarm& alarm : gateway.alarms_with(own->alarms))
             state.alarms.push_back(etcd_name_of(alarm));
     }

@@ -332,7 +332,16 @@ Result<void> derive_identity(const Flags& flags, Config& config) {
         canonical += "\n" + member.name + "=" + member.peer_url;
     const Result<std::string> witness = founding_witness_in(flags, config);
     if (!witness) return witness.error();
-    if (!witness->empty()) canonical += "\nwitness " + *witness;
+    const auto with_witness = [founders = canonical](const std::string& name) {
+        return name.empty() ? founders : founders + "\nwitness " + name;
+    };
+    // initial-witness counts only at the first start, so a directory may have any of these.
+    for (std::size_t i = 0; i <= config.members.size(); ++i) {
+        const std::string other = with_witness(i < config.members.size() ? config.members[i].name : "");
+        config.possible_identities.push_back(
+            {ClusterId{id_from(other)}, NodeId{id_from(other + "\n" + config.name)}, config.name});
+    }
+    canonical = with_witness(*witness);
     config.cluster = ClusterId{id_from(canonical)};
     for (auto& member : config.members) {
         member.id = NodeId{id_from(canonical + "\n" + member.name)};

@@ -21,6 +21,7 @@
 #include "machine/machine.h"
 #include "node/auth/token_lifetime.h"
 #include "node/node.h"
+#include "wire/log_record.h"
 #include "wire/socket_directory.h"
 #include "wire/tcp_url.h"
 
@@ -62,7 +63,8 @@ struct Config {
     std::vector<std::string> join;  // client URLs of the cluster to join; empty: none
     bool stays_learner = false;
     bool is_witness = false;
-    NodeId founding_witness;  // of --initial-witness
+    NodeId founding_witness;                          // of --initial-witness
+    std::vector<wire::Identity> possible_identities;  // of this member, with any --initial-witness
     std::uint64_t leader_priority = 0;
     Duration heartbeat_interval{};
     Duration election_timeout{};  // the shortest; the longest is twice that

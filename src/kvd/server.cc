@@ -57,6 +57,7 @@ Result<storage::LogStore::Opened> recover(const Config& config, storage::Archive
     storage::StoreOptions options{.dir = config.data_dir,
                                   .identity = {config.cluster, config.self, config.name},
                                   .provisional = !config.is_founder,
+                                  .other_identities = config.possible_identities,
                                   .disk_free_min = config.disk_free_bytes_min,
                                   .is_obsolete = std::bind_front(&LeaderProbe::is_obsolete, &probe)};
     if (config.join.empty()) {

@@ -27,8 +27,9 @@ Supervision::Supervision(std::string name, const node::Node& node, const storage
 void Supervision::turn(Instant now) {
     const node::Health health = is_stopping_ ? node::Health::stopping : node_.health();
     const bool has_changed = health != published_.health.load(std::memory_order_relaxed);
-    if (next_report_ != never && (now >= next_report_ || has_changed || node_.core().role() != role_))
-        report(now, health);
+    const bool is_report_stale =
+        node_.core().role() != role_ || node_.core().is_stood_in_for() != is_stood_in_for_;
+    if (next_report_ != never && (now >= next_report_ || has_changed || is_report_stale)) report(now, health);
     if (has_changed) published_.health = health;
     if (is_ready_ || is_stopping_ || api_ == Api::awaited || !node_.serving()) return;
     is_ready_ = true;
@@ -46,6 +47,7 @@ void Supervision::turn(Instant now) {
 void Supervision::report(Instant now, node::Health health) {
     constexpr Duration retry_interval = std::chrono::milliseconds{1};
     role_ = node_.core().role();
+    is_stood_in_for_ = node_.core().is_stood_in_for();
     const auto report = reporter_.report(now, node_.status(now), disk_.last_moved());
     next_report_ = now + (published_.offer(report) ? admin::report_interval : retry_interval);
     if (const std::string status = admin::summary_of(health, report->status);

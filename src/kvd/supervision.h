@@ -43,8 +43,9 @@ class Supervision {
     admin::Published& published_;
     admin::Reporter reporter_;
     bool has_watchdog_;
-    Instant next_report_;  // never: nobody listens
-    raft::Role role_;      // as of the last report
+    Instant next_report_;           // never: nobody listens
+    raft::Role role_;               // as of the last report
+    bool is_stood_in_for_ = false;  // as of the last report
     std::string status_;
     Instant fed_for_{};  // the disk's last progress when the watchdog was last fed
     Api api_ = Api::not_needed;

@@ -255,16 +255,18 @@ void Node::peer_frame(Instant now, std::string_view bytes, std::string_view key)
     std::string_view problem =
         frame.ok() ? validate_header(frame->header, node.config) : frame.error().message;
     if (problem.empty() && node.config.keys) problem = node.flaw_of_key(frame->header.from, key);
-    if (problem.empty() && node.membership.members().is_witness(frame->header.from) &&
-        !may_come_from_witness(frame->body))
-        problem = "a witness may not send it";
+    const bool is_from_witness = problem.empty() && node.membership.members().is_witness(frame->header.from);
+    if (is_from_witness && !may_come_from_witness(frame->body)) problem = "a witness may not send it";
+    if (is_from_witness) node.lost_entries.observe_witness(*frame);
     if (problem.empty()) problem = node.check_founding(now, *frame);
     const auto* greeting = frame.ok() ? std::get_if<wire::Greeting>(&frame->body) : nullptr;
     if (frame.ok() && problem.empty()) {
         if (greeting != nullptr && node.config.keys) node.gate.on_greeting(key, *greeting);
         if (wire::LinkStatus* link = node.peers.link_to(frame->header.from))
             link->received_bytes += bytes.size();
-        node.lost_entries.observe(*frame);
+        if (!is_from_witness) node.lost_entries.observe(*frame);
+        // Only the greetings of a witness name its history, so its other frames prove nothing about that.
+        if (!is_from_witness || greeting != nullptr) node.health.on_same_history(frame->header.from);
         return node.deliver(now, frame->header.from, frame->body);
     }
 
@@ -302,6 +304,7 @@ void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {
         [&](wire::Greeting& greeting) {
             membership.on_greeting(now, from, greeting);
             writes.on_greeting(now, from, greeting);
+            witnesses.on_greeting(from, greeting);
             if (!greeting.reply_wanted)
                 replica.core.set_round_trip(membership.members().round_trip_of_election());
         },

@@ -81,6 +81,7 @@ void Node::State::turn(Instant now) {
     membership.turn(now);
     full_disk.turn(now);
     resignation.turn(now);
+    clean_stop.turn(now);
     preferred_leader.turn(now);
     if (health.check_other_foundings(now)) on_standing_changed(now);
     health.check_foreign_peers(now);
@@ -94,17 +95,18 @@ void Node::State::turn(Instant now) {
     member_changes.submit(now);
     for (const machine::UseToken& token : logins.take_uses(now))
         writes.record(now, token);
+    followers.turn(now);
     writes.drop_unwanted(now);
     if (may_submit_writes()) writes.submit(now);
     if (!config.raft.is_witness) reads.submit(now);
-    witnesses.update_brief();
-    carry_out(now, replica.core.take());
+    carry_out_ready(now);
     // A write that stores nothing and waits for nothing is durable already, and the core may then have more.
     while (const auto durable = promises.durable_already()) {
         keep_promises(now, *durable);
-        carry_out(now, replica.core.take());
+        carry_out_ready(now);
     }
 
+    clean_stop.turn(now);  // The role may have changed.
     writes.answer_forwarded(now);
     writes.extend_clock(now);
     member_changes.answer(now);
@@ -163,13 +165,17 @@ void Node::State::drop_state(Instant now) {
 }
 
 void Node::State::send_replies() {
-    for (auto& reply : answers.take_forwarded())
-        peers.send(reply.to, std::move(reply.body), Lane::forwarded);
+    for (auto& reply : answers.take_forwarded()) {
+        const std::size_t bytes = peers.send(reply.to, std::move(reply.body), Lane::forwarded);
+        if (bytes >= Peers::large_frame_bytes) replica.core.link_is_busy(reply.to, bytes);
+    }
     counters.client_frames_out += answers.flush();
 }
 
 // Messages leave before the write is queued, so that followers write in parallel with us (thesis 10.2.1).
-void Node::State::carry_out(Instant now, raft::Ready ready) {
+void Node::State::carry_out_ready(Instant now) {
+    witnesses.update_brief();
+    raft::Ready ready = replica.core.take();
     const Members& members = membership.members();
     for (auto& envelope : ready.send) {
         if (!carries_log(envelope.message) || members.may_read(envelope.to, replica.machine.level()))
@@ -249,6 +255,7 @@ void Node::State::on_role(Instant now, const raft::Role& role) {
     writes.leader_changed();
     reads.leader_changed();
     member_changes.leader_changed();
+    followers.leader_changed();
     membership.check_own_removal();
     if (!replica.leads()) return;
     ++counters.elections;
@@ -274,7 +281,7 @@ void Node::State::on_standing_changed(Instant now) {
         reads.refuse_waiting_for_changes(why);
         snapshots.abandon(why);
     }
-    carry_out(now, replica.core.take());  // a leader that is not trusted has stepped down
+    carry_out_ready(now);  // a leader that is not trusted has stepped down
 }
 
 // At intervals, since it looks at every pending request.
@@ -346,10 +353,10 @@ void Node::set_api_clients(ApiClients* clients) {
 }
 
 void Node::begin_to_stop(Instant now) {
-    state_->resignation.begin_to_stop(now);
+    state_->clean_stop.begin(now);
 }
-bool Node::may_stop(Instant now) const {
-    return state_->resignation.may_stop(now);
+bool Node::may_stop() const {
+    return state_->clean_stop.is_complete();
 }
 
 void Node::store_commit_index(Instant now) {
@@ -412,8 +419,8 @@ void Node::unpublished(std::uint64_t snapshot) {
 void Node::loaded(Instant now, const wire::SnapshotManifest& manifest, Result<machine::Machine> machine) {
     if (state_->snapshots.install(now, manifest, std::move(machine))) state_->on_installed(now);
 }
-void Node::chunk_read(Instant, const wire::SnapshotChunk& chunk) {
-    state_->snapshots.chunk_read(chunk);
+void Node::chunk_read(Instant now, const wire::SnapshotChunk& chunk) {
+    state_->snapshots.chunk_read(now, chunk);
 }
 
 // Only a turn that is not paused can tell that there is no long work, such as a snapshot that is due.
@@ -429,7 +436,7 @@ Instant Node::deadline() const {
         {node.replica.core.deadline(), node.membership.members().deadline(), node.member_changes.deadline(),
          node.health.deadline(), node.bootstrap.deadline(), node.next_long_work(),
          node.may_submit_writes() ? node.writes.deadline(node.last_turn) : never, node.logins.deadline(),
-         node.resignation.deadline(), node.next_expiry, node.memory.deadline(), node.disk_history.deadline(),
+         node.clean_stop.deadline(), node.next_expiry, node.memory.deadline(), node.disk_history.deadline(),
          node.withheld ? node.last_turn + disk_pause : never,
          node.last_turn + standstill_max(node.config) / 2});
 }

@@ -110,6 +110,7 @@ struct Config {
     ProcessMemory* process_memory = nullptr;  // optional; outlives the node
     // Fills in the figures of the status that only the process around the node knows; optional.
     std::function<void(wire::NodeStatus&)> add_process_figures;
+    std::function<wire::CertificateStatus()> certificate;  // optional
     // Gets each entry once it is applied; optional.
     std::function<void(const raft::Entry&, std::uint64_t state_hash)> archive;
     HistoryStore* history_store = nullptr;  // Optional; it outlives the node.
@@ -196,9 +197,9 @@ class Node {
     // machine.history, snapshots, txn_operations_max, held_level, leader_priority and settings from there.
     void change_settings(Instant now, const Config& config);
 
-    // A leader first hands over, for an election timeout at most. A second call ends that wait.
+    // A leader first hands over (health/clean_stop.h). A second call ends that wait.
     void begin_to_stop(Instant now);
-    [[nodiscard]] bool may_stop(Instant now) const;
+    [[nodiscard]] bool may_stop() const;
     // Has the next start apply all that is applied now, also without a leader. That may take a sync.
     void store_commit_index(Instant now);
     void flush_history();  // Call it after the last turn, so that the last changes keep their times.

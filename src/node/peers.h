@@ -18,15 +18,23 @@ class Peers {
           wire::NodeStatus& counters)
         : config_(config), founding_(founding), transport_(transport), counters_(counters) {}
 
-    void send(NodeId to, const wire::PeerBody& body, Lane lane = Lane::control) {
+    // A frame of this size may delay heartbeats enough to matter (raft/failure_detector.h).
+    static constexpr std::size_t large_frame_bytes = 16 << 10;
+
+    // Returns the size of the frame.
+    std::size_t send(NodeId to, const wire::PeerBody& body, Lane lane = Lane::control) {
         ++counters_.peer_frames_out;
-        const wire::PeerHeader header{
-            .cluster = config_.cluster, .from = config_.self, .to = to, .log = founding_.identity_for(to)};
+        const wire::PeerHeader header{.cluster = config_.cluster,
+                                      .from = config_.self,
+                                      .to = to,
+                                      .log = founding_.identity_for(to, body)};
         const auto known = levels_.find(to);
         const machine::Level reads = known == levels_.end() ? machine::level_newest : known->second;
         std::string frame = wire::encode_peer_frame_for(reads, header, body);
-        if (wire::LinkStatus* link = link_to(to)) link->sent_bytes += frame.size();
+        const std::size_t bytes = frame.size();
+        if (wire::LinkStatus* link = link_to(to)) link->sent_bytes += bytes;
         transport_.send(to, std::move(frame), lane);
+        return bytes;
     }
 
     void on_greeting(NodeId from, const wire::Greeting& greeting) {

@@ -13,6 +13,13 @@ namespace {
 constexpr int wait_doublings_max = 6;
 constexpr int waits_of_a_stable_leader = 40;  // These are ten minutes by default.
 
+// A leader that cannot reach a member would take that member out of service.
+bool reaches_all_heard(const Members::Candidacy& candidacy, const raft::Status& status) {
+    return std::ranges::none_of(status.followers, [&](const raft::FollowerStatus& follower) {
+        return follower.heard_lately && std::ranges::count(candidacy.unreached, follower.id) > 0;
+    });
+}
+
 }  // namespace
 
 bool PreferredLeader::is_healthy(const raft::FollowerStatus& follower) const {
@@ -41,7 +48,8 @@ void PreferredLeader::turn(Instant now) {
     NodeId best;
     for (const raft::FollowerStatus& follower : status.followers) {
         const Members::Candidacy announced = members_.candidacy_of(follower.id);
-        if (announced.priority <= config_.leader_priority || announced.has_alarm || !is_healthy(follower)) {
+        if (announced.priority <= config_.leader_priority || announced.has_alarm || !is_healthy(follower) ||
+            !reaches_all_heard(announced, status)) {
             candidates_.erase(follower.id);
             continue;
         }

@@ -1,5 +1,5 @@
 // Transfers leadership to the member with the highest leader-priority, once that member has been healthy and
-// current for Config::preference_wait. Owned by the loop thread.
+// current for Config::preference_wait, and has reached all members that the leader hears. Loop thread.
 //
 // Leadership does not flap: a restart begins the wait anew, and the wait doubles each time that the member
 // fails to take over, or loses its leadership soon. A leader that an operator has chosen keeps its term.

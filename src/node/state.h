@@ -7,6 +7,7 @@
 
 #include "node/auth/logged_restrictions.h"
 #include "node/clients/clients.h"
+#include "node/health/clean_stop.h"
 #include "node/health/monitor.h"
 #include "node/health/resignation.h"
 #include "node/history/disk_history.h"
@@ -21,6 +22,7 @@
 #include "node/preferred_leader.h"
 #include "node/promises.h"
 #include "node/refusal_log.h"
+#include "node/replication/followers.h"
 #include "node/witnesses.h"
 #include "node/writes/writes.h"
 #include "wire/access_rules.h"
@@ -63,7 +65,7 @@ struct Node::State {
     [[nodiscard]] bool may_submit_writes() const { return !replica.leads() || founding.allows_proposals(); }
     void send_replies();
     [[nodiscard]] Instant next_long_work() const;
-    void carry_out(Instant now, raft::Ready ready);
+    void carry_out_ready(Instant now);
     void keep_promises(Instant now, raft::WriteId through);
     void note_revision(Instant now);
     void apply(Instant now, const raft::Entry& entry);
@@ -99,15 +101,18 @@ struct Node::State {
     Clients clients{config, ports.replies, traffic, gate, audit, answers};
     Logins logins{config, replica, gate, answers, audit};
     Alarms alarms{config.name, {config.disk_free_bytes_min, config.memory_limit_bytes}};
-    Membership membership{config, replica, gate, logins, alarms, peers, ports.transport, answers};
+    Membership membership{config, replica, gate, logins, alarms, peers, ports, answers};
     PreferredLeader preferred_leader{config, replica, membership.members()};
-    MemberChanges member_changes{config, replica, membership, preferred_leader, peers, answers, audit};
+    Followers followers{config, replica, membership.members()};
+    MemberChanges member_changes{config,    replica, membership, preferred_leader,
+                                 followers, peers,   answers,    audit};
     Newcomer newcomer;
     LostEntries lost_entries{replica.core, newcomer};
     Bootstrap bootstrap;
 
     FullDisk full_disk{config, replica, ports.disk, membership.members(), alarms};
     Resignation resignation{config, replica, membership.members()};
+    CleanStop clean_stop{config, replica, membership.members()};
     HealthMonitor health;
     Witnesses witnesses{config, replica, membership.members(), health, gate, alarms};
 
@@ -118,8 +123,9 @@ struct Node::State {
     Snapshots snapshots;
     Reads reads{config, replica, alarms, restrictions, snapshots, logins, lease_times, answers, counters};
     MemoryGovernor memory{config, replica, ports, alarms, reads, answers};
-    Writes writes{config,  replica, membership.members(), alarms, full_disk, reads, gate, audit, peers,
-                  answers, clock,   delegated_leases};
+    Writes writes{
+        config,  replica, membership.members(), alarms,          full_disk, reads, gate, audit, peers,
+        answers, clock,   delegated_leases,     followers.pace()};
 
     DiskHistory disk_history{config, replica, restrictions, answers, [this] { return status(last_turn); }};
 

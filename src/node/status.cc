@@ -11,6 +11,7 @@ namespace kvbus::node {
 wire::NodeStatus Node::State::status(Instant now) const {
     wire::NodeStatus status = counters;
     if (config.add_process_figures) config.add_process_figures(status);
+    if (config.certificate) status.certificate = config.certificate();
     status.client_connections += clients.api_connections();
     status.name = config.name;
     status.version = KVBUS_VERSION;
@@ -43,6 +44,9 @@ wire::NodeStatus Node::State::status(Instant now) const {
     status.witness_stands_in = replica.core.holders().empty() ? 0 : 1;
     status.is_blank_witness = config.raft.is_witness && !replica.core.witness_record() ? 1 : 0;
     status.leader_priority = config.leader_priority;
+    status.is_stood_in_for = replica.core.is_stood_in_for() ? 1 : 0;
+    status.witness_lacks_record = replica.core.record_state() == raft::RecordState::stored ? 0 : 1;
+    witnesses.add_report_to(status);
     status.is_learner = std::ranges::binary_search(replica.core.membership().learners, config.self);
     status.commit = raft.commit.value;
     status.applied = replica.applied.index.value;

@@ -38,11 +38,11 @@ void Witnesses::update_brief() {
     }
     if (core.membership().witnesses.empty()) return;
     const std::uint64_t auth_revision = replica_.machine.auth().state().revision;
-    if (briefed_auth_revision_ == auth_revision && briefed_members_ == core.applied_membership()) return;
+    if (briefed_auth_revision_ == auth_revision && briefed_members_ == core.committed_membership()) return;
     briefed_auth_revision_ = auth_revision;
-    briefed_members_ = core.applied_membership();
+    briefed_members_ = core.committed_membership();
     const wire::WitnessKeys keys = gate_.node_keys();
-    core.brief_witnesses({.members = raft::encode(without_epochs(briefed_members_)),
+    core.brief_witnesses({.members = raft::encode(with_few_epochs(briefed_members_)),
                           .keys = keys.nodes.empty() ? Blob{} : wire::encode_witness_keys(keys)});
 }
 
@@ -55,32 +55,50 @@ std::string Witnesses::names_of(const std::vector<NodeId>& nodes, const char* co
     return names;
 }
 
-void Witnesses::update_alarm(Instant now) {
-    const bool has_witness = config_.raft.is_witness || !replica_.core.membership().witnesses.empty();
-    if (!has_witness && holders_.empty() && needed_holders_.empty()) return;
-    std::vector<NodeId> holders = replica_.core.holders(), needed = replica_.core.needed_holders();
+std::string Witnesses::alarm_message(Instant now) const {
+    const raft::Core& core = replica_.core;
     const auto is_heard = [&](NodeId holder) {
         return health_.last_heard(holder) != Instant{} && now - health_.last_heard(holder) < unheard_max;
     };
-    if (std::ranges::any_of(needed, is_heard)) needed.clear();
-    if (holders == holders_ && needed == needed_holders_) return;
-    holders_ = std::move(holders);
-    needed_holders_ = std::move(needed);
-    if (!needed_holders_.empty()) {
-        const std::string names = names_of(needed_holders_, " or ");
-        alarms_.raise(now, AlarmType::witness,
-                      "the cluster waits for member " + names + ", which may have writes that " +
-                          config_.name + " lacks. Start " + names +
-                          "; if its data is gone for good, see RECOVERY.md, 'The member that the witness "
-                          "needs is lost'");
-    } else if (!holders_.empty()) {
-        alarms_.raise(now, AlarmType::witness,
-                      "the witness stands in, so new writes may be only on the disk of " +
-                          names_of(holders_, " and ") +
-                          ". Bring the missing or slow members back, and stop no other member until then");
-    } else {
-        alarms_.clear(AlarmType::witness);
+    if (const auto& needed = core.needed_holders();
+        !needed.empty() && std::ranges::none_of(needed, is_heard)) {
+        const std::string names = names_of(needed, " or ");
+        return "the cluster waits for member " + names + ", which may have writes that " + config_.name +
+               " lacks, and may still be serving. Start or reconnect " + names +
+               "; if its data is gone for good, switch its machine off, and see RECOVERY.md, 'The member "
+               "that the "
+               "witness needs is lost'";
     }
+    if (const std::vector<NodeId> holders = core.holders(); !holders.empty())
+        return "the witness stands in, so new writes may be only on the disk of " +
+               names_of(holders, " and ") +
+               ". Bring the missing members back, let them catch up, and stop no other member until then";
+    if (core.record_state() == raft::RecordState::overdue)
+        return "the witness has not stored the record of the leader " + config_.name +
+               ", and may be unable to stand in. Look at its service, its link and its log, and stop no "
+               "member "
+               "until then";
+    return {};
+}
+
+void Witnesses::update_alarm(Instant now) {
+    const bool has_witness = config_.raft.is_witness || !replica_.core.membership().witnesses.empty();
+    if (std::string message = has_witness ? alarm_message(now) : ""; !message.empty())
+        return alarms_.raise(now, AlarmType::witness, std::move(message));
+    alarms_.clear(AlarmType::witness);
+}
+
+void Witnesses::on_greeting(NodeId from, const wire::Greeting& greeting) {
+    if (!members_.is_witness(from) || !raft::is_voter(replica_.core.membership(), from)) return;
+    reporter_ = from;
+    version_ = greeting.version;
+    report_ = greeting.report;
+}
+
+void Witnesses::add_report_to(wire::NodeStatus& status) const {
+    if (!members_.is_witness(reporter_)) return;
+    status.witness_version = version_;
+    status.witness_report = report_;
 }
 
 }  // namespace kvbus::node

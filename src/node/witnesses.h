@@ -1,5 +1,5 @@
-// A node's part in raft/witness.h: it tells witnesses of the members and their keys, and raises the alarm
-// WITNESS. Owned by the loop thread.
+// A node's part in raft/witness.h: it tells witnesses of the members, their epochs and their keys, passes on
+// the witness's report, and raises the alarm WITNESS. Owned by the loop thread.
 #pragma once
 
 #include <optional>
@@ -24,7 +24,11 @@ class Witnesses {
     void update_brief();
     void update_alarm(Instant now);
 
+    void on_greeting(NodeId from, const wire::Greeting& greeting);
+    void add_report_to(wire::NodeStatus& status) const;
+
   private:
+    [[nodiscard]] std::string alarm_message(Instant now) const;  // Empty if all is well.
     [[nodiscard]] std::string names_of(const std::vector<NodeId>& nodes, const char* conjunction) const;
 
     const Config& config_;
@@ -37,7 +41,10 @@ class Witnesses {
     raft::Membership briefed_members_;
     std::optional<std::uint64_t> briefed_auth_revision_;
     Blob adopted_keys_;
-    std::vector<NodeId> holders_, needed_holders_;  // The alarm describes these.
+
+    NodeId reporter_;  // This witness has sent the following two.
+    std::string version_;
+    wire::WitnessReport report_;
 };
 
 }  // namespace kvbus::node

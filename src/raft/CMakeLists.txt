@@ -1,9 +1,12 @@
 kvbus_library(raft SIMULATED
   SOURCES
     core.cc
+    dispatch.cc
     election.cc
+    failure_detector.cc
     follower.cc
     handover.cc
+    health.cc
     invariants.cc
     leadership.cc
     log.cc

@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/mutant.h"
 #include "base/sometimes.h"
+#include "raft/dispatch.h"
 #include "raft/election.h"
-#include "raft/follower.h"
+#include "raft/failure_detector.h"
 #include "raft/handover.h"
 #include "raft/leadership.h"
 #include "raft/pacing.h"
@@ -18,7 +18,6 @@
 #include "raft/snapshot.h"
 #include "raft/stand_in.h"
 #include "raft/state.h"
-#include "raft/validate.h"
 #include "raft/witness.h"
 
 namespace kvbus::raft {
@@ -47,119 +46,9 @@ ReadId first_read_of(const Config& config, Instant now) {
     return ReadId{random.next() >> 1};
 }
 
-// Elections have rules of their own for terms (election.cc).
-void receive(State& state, NodeId from, Term term, const VoteRequest& request) {
-    handle_vote_request(state, from, term, request);
-}
-void receive(State& state, NodeId from, Term term, const VoteReply& reply) {
-    handle_vote_reply(state, from, term, {reply});
-}
-void receive(State& state, NodeId from, Term term, const WitnessVote& vote) {
-    handle_vote_reply(state, from, term, vote);
-}
-
-// "Reply false if term < currentTerm" (Figure 2). The newer term in the answer is all that the sender needs.
-// It answers nothing else: the sender may lead that newer term by now, and must not take it for an
-// acknowledgement there.
-void answer_stale(State&, NodeId, const auto&) {
-    sometimes(Sometimes::reply_of_older_term_ignored);
-}
-void answer_stale(State& state, NodeId from, const AppendReply& reply) {
-    sometimes(Sometimes::append_reply_of_older_term_ignored);
-    if (mutated(Mutant::stale_term_append_ack) && state.leadership) handle_append_reply(state, from, reply);
-}
-void answer_stale(State& state, NodeId from, const Append& append) {
-    sometimes(Sometimes::append_of_older_term_refused);
-    if (mutated(Mutant::append_from_lower_term)) return handle_append(state, from, append);
-    state.send_to(from, AppendReply{});
-}
-void answer_stale(State& state, NodeId from, const Heartbeat&) {
-    sometimes(Sometimes::heartbeat_of_older_term_refused);
-    state.send_to(from, HeartbeatReply{});
-}
-void answer_stale(State& state, NodeId from, const InstallSnapshot&) {
-    state.send_to(from, AppendReply{});
-}
-void answer_stale(State& state, NodeId from, const WitnessRequest& request) {
-    if (mutated(Mutant::witness_takes_record_of_earlier_term) && state.record) state.record = request.record;
-    state.send_to(from, HeartbeatReply{});
-}
-
-void handle(State& state, NodeId from, const Append& append) {
-    handle_append(state, from, append);
-}
-void handle(State& state, NodeId from, const Heartbeat& heartbeat) {
-    handle_heartbeat(state, from, heartbeat);
-}
-void handle(State& state, NodeId from, const InstallSnapshot& request) {
-    handle_install_snapshot(state, from, request);
-}
-void handle(State& state, NodeId from, const AppendReply& reply) {
-    if (state.leadership) handle_append_reply(state, from, reply);
-}
-void handle(State& state, NodeId from, const HeartbeatReply& reply) {
-    if (state.leadership) return handle_heartbeat_reply(state, from, reply);
-    hear_former_follower(state);
-}
-void handle(State& state, NodeId from, const ReadRequest& request) {
-    suspend_pacing(state, from);
-    handle_read_request(state, from, request);
-}
-void handle(State& state, NodeId from, const ReadReply& reply) {
-    handle_read_reply(state, from, reply);
-}
-void handle(State& state, NodeId from, const TimeoutNow&) {
-    handle_timeout_now(state, from);
-}
-void handle(State& state, NodeId from, const WitnessRequest& request) {
-    handle_witness_request(state, from, request);
-}
-void handle(State& state, NodeId from, const WitnessReply& reply) {
-    if (state.leadership) handle_witness_reply(state, from, reply);
-}
-
-// A blank witness is of no use for a quorum.
-bool is_sign_of_life(const auto&) {
-    return true;
-}
-bool is_sign_of_life(const WitnessReply& reply) {
-    return reply.serial != 0;
-}
-
-void receive(State& state, NodeId from, Term term, const auto& body) {
-    if (term < state.term) return answer_stale(state, from, body);
-    // "If RPC request or response contains term T > currentTerm: set currentTerm = T, convert to follower"
-    // (Figure 2).
-    if (term > state.term) become_follower(state, term);
-    if (Progress* progress = follower(state, from); progress && is_sign_of_life(body))
-        progress->hear(state.now);
-    handle(state, from, body);
-}
-
-// Whoever is no member of the last cluster that this node knows of may be one of the next, which it has not
-// heard of yet, and lead that (4.1). Nobody waits for his answers.
-bool may_come_from_a_stranger(const Message& message) {
-    return std::holds_alternative<VoteRequest>(message.body) ||
-           std::holds_alternative<Append>(message.body) || std::holds_alternative<Heartbeat>(message.body) ||
-           std::holds_alternative<InstallSnapshot>(message.body) ||
-           std::holds_alternative<TimeoutNow>(message.body) ||
-           std::holds_alternative<WitnessRequest>(message.body);
-}
-
-bool fits_this_node(const State& state, const Message& message) {
-    const bool is_record = std::holds_alternative<WitnessRequest>(message.body);
-    if (!state.config.is_witness) return !is_record;
-    return is_record || std::holds_alternative<VoteRequest>(message.body) ||
-           std::holds_alternative<Heartbeat>(message.body);
-}
-
-bool is_expected(const State& state, NodeId from, const Message& message) {
-    if (!from || from == state.config.self || !fits_this_node(state, message)) return false;
-    return from == state.leader || is_member(state.membership(), from) || may_come_from_a_stranger(message);
-}
-
 // What a leader has to say, all inputs of the turn considered.
 void lead(State& state) {
+    update_health(state);
     direct_witnesses(state);
     go_on_with_change(state);
     if (state.leadership) go_on_with_handover(state);
@@ -222,13 +111,8 @@ Core& Core::operator=(Core&&) noexcept = default;
 Core::~Core() = default;
 
 void Core::step(Instant now, NodeId from, const Message& message) {
-    State& state = *state_;
-    state.advance(now);
-    if (!is_expected(state, from, message) || !is_well_formed(message)) {
-        ++state.ignored;
-        return;
-    }
-    std::visit([&](const auto& body) { receive(state, from, message.term, body); }, message.body);
+    state_->advance(now);
+    dispatch_message(*state_, from, message);
 }
 
 void Core::tick(Instant now) {
@@ -299,6 +183,35 @@ void Core::abstain(Instant now, bool abstains) {
     if (abstains && state.kind != RoleKind::follower) become_follower(state, state.term);
 }
 
+void Core::begin_to_stop() {
+    state_->election.is_stopping = true;
+}
+
+void Core::release_witnesses() {
+    if (state_->leadership) state_->leadership->stand_in.has_ended = true;
+}
+
+void Core::link_is_busy(NodeId id, std::uint64_t bytes) {
+    if (Progress* progress = follower(*state_, id)) note_other_traffic(*state_, *progress, bytes);
+}
+
+void Core::snapshot_part_sent(Instant now, NodeId id, std::uint64_t bytes) {
+    state_->advance(now);
+    if (Progress* progress = follower(*state_, id)) note_advance(*state_, *progress, bytes);
+}
+
+std::optional<Index> Core::log_needed_after(Index absent_min) const {
+    return state_->leadership ? raft::log_needed_after(*state_, absent_min) : std::nullopt;
+}
+
+bool Core::has_follower_behind() const {
+    return state_->leadership && std::ranges::any_of(state_->leadership->followers, [](const Progress& each) {
+               const Health health = each.health();
+               return health == Health::returning || health == Health::catching_up ||
+                      health == Health::lagging;
+           });
+}
+
 void Core::set_room(Room room) {
     state_->room = room;
 }
@@ -318,6 +231,22 @@ std::vector<NodeId> Core::holders() const {
 
 const std::vector<NodeId>& Core::needed_holders() const {
     return state_->election.needed_holders;
+}
+
+bool Core::is_stood_in_for() const {
+    const State& state = *state_;
+    const Membership& membership = state.membership();
+    if (membership.witnesses.empty() || !may_lead(membership, state.config.self)) return false;
+    if (state.leadership) return stands_in_for(state, state.config.self);
+    return state.leader && state.counted_in != state.term;
+}
+
+bool Core::stands_in_without_use() const {
+    return state_->leadership && raft::stands_in_without_use(*state_);
+}
+
+RecordState Core::record_state() const {
+    return state_->leadership ? raft::record_state(*state_) : RecordState::stored;
 }
 
 void Core::store_commit() {
@@ -399,7 +328,9 @@ Status Core::status() const {
              .heard_lately = heard_lately,
              .needs_snapshot = progress.mode() == Mode::snapshot,
              .room = progress.room(),
-             .has_latest_record = counts_while_blank || (is_witness && witness->is_acknowledged)});
+             .has_latest_record = counts_while_blank || (is_witness && witness->is_acknowledged),
+             .health = progress.health(),
+             .delivered_bytes = progress.activity.delivered_bytes});
     }
     return status;
 }
@@ -449,6 +380,10 @@ const Membership& Core::membership() const {
 
 const Membership& Core::applied_membership() const {
     return state_->memberships.applied();
+}
+
+const Membership& Core::committed_membership() const {
+    return state_->memberships.as_of(state_->commit);
 }
 
 const Core::State& Core::state() const {

@@ -18,6 +18,7 @@
 
 #include <kvbus/error.h>
 
+#include "raft/health.h"
 #include "raft/message.h"
 #include "raft/types.h"
 
@@ -61,10 +62,20 @@ struct FollowerStatus {
     NodeId id;
     Index match;
     Index next;
-    bool heard_lately = false;       // within the last election timeout
-    bool needs_snapshot = false;     // what it needs next is gone from the leader's log
-    Room room = Room::unknown;       // as it last said
-    bool has_latest_record = false;  // It is a witness, and has acknowledged that record.
+    bool heard_lately = false;        // within the last election timeout
+    bool needs_snapshot = false;      // what it needs next is gone from the leader's log
+    Room room = Room::unknown;        // as it last said
+    bool has_latest_record = false;   // It is a witness, and has acknowledged that record.
+    Health health = Health::unknown;  // A witness is either current or has failed.
+    std::uint64_t delivered_bytes =
+        0;  // Counts the entries and parts of snapshots that it has got in this term.
+};
+
+// What a leader knows of the record at the voting witness.
+enum class RecordState : std::uint8_t {
+    stored,   // The witness has a record of this leader, or there is no witness.
+    missing,  // The witness is blank, or has acknowledged no record of this term yet.
+    overdue,  // A record has stayed unacknowledged for two long election timeouts.
 };
 
 struct Status {
@@ -132,6 +143,12 @@ class Core {
     // votes and acknowledges as before, which is about its log and not about what it makes of it.
     void abstain(Instant now, bool abstains);
 
+    // This node stands for no election any more. A leader leads on until it has handed over.
+    void begin_to_stop();
+    // This leader is about to stop. No witness stands in for the rest of its term (rule 19 of
+    // raft/witness.h).
+    void release_witnesses();
+
     // What this node tells its leader of the room on its disk. Without any it passes over entries that are
     // new to it, as if they had been lost on the way; it hears its leader, votes and acknowledges what it
     // has. When it leads, propose() refuses.
@@ -155,13 +172,29 @@ class Core {
     // For a heartbeat interval, a leader sends all news to this follower at once (raft/pacing.h).
     void suspend_pacing(Instant now, NodeId follower);
 
-    void brief_witnesses(WitnessBrief brief);  // A leader passes it on in its records.
+    // A large frame that is no Raft message is on its way to or from this follower, and delays its
+    // heartbeats.
+    void link_is_busy(NodeId follower, std::uint64_t bytes);
+    // A follower has asked for a part of the snapshot, which is progress although its log stands still.
+    void snapshot_part_sent(Instant now, NodeId follower, std::uint64_t bytes);
+    // The log on disk should go on from this entry, for the followers that advance through it, and for
+    // absent ones that have at least the entry `absent_min`.
+    [[nodiscard]] std::optional<Index> log_needed_after(Index absent_min) const;
+    [[nodiscard]] bool has_follower_behind() const;  // whose health is returning, catching_up or lagging
+
+    // A leader passes it on in its records. At each take() it must have the committed_membership().
+    void brief_witnesses(WitnessBrief brief);
     [[nodiscard]] const std::optional<WitnessRecord>& witness_record() const;  // of this witness
     // While a witness stands in, only these members may have the newest entries. The leader and the witness
     // know them.
     [[nodiscard]] std::vector<NodeId> holders() const;
     // A witness has told this candidate that it needs the vote of one of these members.
     [[nodiscard]] const std::vector<NodeId>& needed_holders() const;
+    // Whether a witness stands in for this voter. A follower assumes so until its leader has denied it.
+    [[nodiscard]] bool is_stood_in_for() const;
+    // Whether the members that a witness stands in for have this leader's whole log.
+    [[nodiscard]] bool stands_in_without_use() const;
+    [[nodiscard]] RecordState record_state() const;  // `stored` unless this node leads
 
     [[nodiscard]] Ready take();
 
@@ -178,6 +211,7 @@ class Core {
     [[nodiscard]] std::vector<Entry> unapplied() const;  // what take() has not handed out, committed or not
     [[nodiscard]] const Membership& membership() const;  // in effect: the last in the log
     [[nodiscard]] const Membership& applied_membership() const;  // as of what take() has handed out to apply
+    [[nodiscard]] const Membership& committed_membership() const;
 
     struct State;  // raft/state.h: for the core's own files and the invariants
     [[nodiscard]] const State& state() const;

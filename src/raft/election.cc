@@ -1,6 +1,7 @@
 #include "raft/election.h"
 
 #include <chrono>
+#include <iterator>
 
 #include "base/check.h"
 #include "base/mutant.h"
@@ -68,7 +69,7 @@ bool has_live_leader(const State& state, NodeId candidate) {
 // Who has no vote in any membership that may count leaves elections to others. Who is no voter only by one
 // that is not committed may still be needed to commit that (4.2.2).
 bool may_campaign(const State& state) {
-    return !state.election.abstains && !state.config.is_witness &&
+    return !state.election.abstains && !state.election.is_stopping && !state.config.is_witness &&
            state.memberships.may_vote(state.config.self);
 }
 
@@ -76,17 +77,33 @@ enum class Campaign : std::uint8_t { pre_vote, vote, vote_by_handover };
 
 void request_votes(State& state, Term term, Campaign campaign) {
     const bool pre = campaign == Campaign::pre_vote;
+    state.election.deferred_requests.clear();
     for (const NodeId voter : voters_of(state.membership())) {
         if (voter == state.config.self) continue;
         const VoteRequest request{pre, state.log.last(), campaign == Campaign::vote_by_handover};
         bool leaves_at_once = pre;
         if (mutated(Mutant::vote_request_before_own_vote_is_durable)) leaves_at_once = true;
-        if (leaves_at_once) {
+        if (!pre && is_witness(state.membership(), voter) && asks_witnesses_last(state)) {
+            state.election.deferred_requests.push_back({voter, {term, request}});
+        } else if (leaves_at_once) {
             state.send.push_back({voter, {term, request}});
         } else {
             state.promise_to(voter, request);  // not before the own vote is durable
         }
     }
+}
+
+// The own vote is durable, since other voters have answered.
+void ask_witnesses_if_decisive(State& state) {
+    std::vector<Envelope>& requests = state.election.deferred_requests;
+    if (requests.empty()) return;
+    VoteTally tally = state.election.tally;
+    for (const Envelope& request : requests)
+        tally.record(request.to, true);
+    if (tally.outcome(state.membership()) != VoteTally::Outcome::won) return;
+    sometimes(Sometimes::witness_asked_last);
+    std::ranges::move(requests, std::back_inserter(state.send));
+    requests.clear();
 }
 
 // "To begin an election, a follower increments its current term and transitions to candidate state. It then
@@ -154,10 +171,10 @@ bool is_up_to_date(const State& state, EntryId candidate_last) {
 
 using Body = decltype(Message::body);
 
-Body vote_for(const State& state, const VoteRequest& request, bool granted) {
+Body vote_for(const State& state, NodeId candidate, const VoteRequest& request, bool granted) {
     const VoteReply vote{request.pre, granted};
     if (!state.config.is_witness) return vote;
-    return WitnessVote{vote, holders_needed_by(state, request.last)};
+    return WitnessVote{vote, holders_needed_by(state, candidate, request.last)};
 }
 
 void handle_pre_vote_request(State& state, NodeId from, Term term, const VoteRequest& request) {
@@ -168,7 +185,7 @@ void handle_pre_vote_request(State& state, NodeId from, Term term, const VoteReq
     const bool granted = term > state.term && up_to_date && !leader_alive;
     if (granted) postpone_early_pre_vote(state);
     // No promise: neither term nor vote change, and nothing depends on the answer.
-    state.send.push_back({from, {granted ? term : state.term, vote_for(state, request, granted)}});
+    state.send.push_back({from, {granted ? term : state.term, vote_for(state, from, request, granted)}});
     if (!up_to_date || leader_alive) note_denied_candidate(state, from);
 }
 
@@ -291,14 +308,14 @@ void handle_vote_request(State& state, NodeId from, Term term, const VoteRequest
     if (term < state.term || is_disturbance) {
         sometimes(term < state.term ? Sometimes::vote_denied_older_term
                                     : Sometimes::vote_denied_leader_alive);
-        return send_when_durable(state, from, Index{}, vote_for(state, request, false));
+        return send_when_durable(state, from, Index{}, vote_for(state, from, request, false));
     }
     if (term > state.term) become_follower(state, term);
     const bool granted = grant_vote(state, from, request.last);
     if (granted) wait_for_leader(state);
     if (mutated(Mutant::vote_reply_before_sync))
-        return state.send_to(from, vote_for(state, request, granted));
-    send_when_durable(state, from, Index{}, vote_for(state, request, granted));
+        return state.send_to(from, vote_for(state, from, request, granted));
+    send_when_durable(state, from, Index{}, vote_for(state, from, request, granted));
 }
 
 void handle_vote_reply(State& state, NodeId from, Term term, const WitnessVote& vote) {
@@ -325,7 +342,7 @@ void handle_vote_reply(State& state, NodeId from, Term term, const WitnessVote& 
     }
     switch (state.election.tally.outcome(state.membership(), state.election.lost_leader)) {
         case VoteTally::Outcome::open:
-            return;
+            return ask_witnesses_if_decisive(state);
         case VoteTally::Outcome::lost:
             return lose_campaign(state);
         case VoteTally::Outcome::won:

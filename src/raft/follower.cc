@@ -125,6 +125,8 @@ void handle_heartbeat(State& state, NodeId from, const Heartbeat& heartbeat) {
     hear_leader(state, from);
     if (is_blank_witness(state)) return state.send_to(from, WitnessReply{0, state.incarnation});
     state.commit = std::max(state.commit, heartbeat.commit);
+    if (heartbeat.round >= state.answered_round)  // A delayed heartbeat is out of date.
+        state.counted_in = heartbeat.witness_stands_in ? Term{} : state.term;
     // One answer a round: the leader repeats the last one to tell of a new commit index, and needs no answer
     // to that.
     if (heartbeat.round <= state.answered_round) return;

@@ -3,6 +3,7 @@
 #include "base/mutant.h"
 #include "base/sometimes.h"
 #include "raft/election.h"
+#include "raft/failure_detector.h"
 #include "raft/quorum.h"
 #include "raft/snapshot.h"
 #include "raft/stand_in.h"
@@ -16,17 +17,15 @@ Instant last_heard(const State& state, NodeId voter) {
     return std::ranges::find(state.leadership->followers, voter, &Progress::id)->heard();
 }
 
-// Nobody can replace the holders of a witness, so they need not hear it.
 Instant quorum_deadline(const State& state) {
-    const Instant heard =
-        reached_with_witnesses(state, [&](NodeId voter) { return last_heard(state, voter); });
-    return std::max(heard, state.leadership->excused) + state.config.election_timeout_min;
+    return std::max(quorum_heard(state), state.leadership->excused) + state.config.election_timeout_min;
 }
 
 }  // namespace
 
+// Nobody can replace the holders of a witness, so they need not hear it.
 Instant quorum_heard(const State& state) {
-    return reached_by_quorum(state.membership(), [&](NodeId voter) { return last_heard(state, voter); });
+    return reached_with_witnesses(state, [&](NodeId voter) { return last_heard(state, voter); });
 }
 
 void become_leader(State& state) {
@@ -39,7 +38,6 @@ void become_leader(State& state) {
     LeaderState& leadership = state.leadership.emplace();
     leadership.heartbeat_due = state.now + state.config.heartbeat_interval;
     leadership.elected_with = state.log.last();
-    leadership.stand_in.since = state.now;
     track_members(state);
     note_absent_voters(state, lost_leader);
     // "it can have each leader commit a blank no-op entry into the log at the start of its term" (8).
@@ -107,7 +105,8 @@ void send_heartbeat(State& state, Progress& follower) {
     const Index commit = std::min(state.commit, follower.match());
     follower.sent_commit = std::max(follower.sent_commit, commit);
     follower.sent_round = state.leadership->round;
-    state.send_to(follower.id(), Heartbeat{commit, state.leadership->round});
+    state.send_to(follower.id(),
+                  Heartbeat{commit, state.leadership->round, stands_in_for(state, follower.id())});
 }
 
 }  // namespace kvbus::raft

@@ -130,6 +130,11 @@ std::vector<NodeId> members_of(const Membership& membership) {
     return united(voters_of(membership), membership.learners);
 }
 
+const Membership& Memberships::as_of(Index index) const {
+    const auto later = std::ranges::upper_bound(held_.begin() + 1, held_.end(), index, {}, &Held::index);
+    return std::prev(later)->membership;
+}
+
 bool Memberships::may_vote(NodeId node) const {
     return std::ranges::any_of(held_, [&](const Held& held) { return is_voter(held.membership, node); });
 }

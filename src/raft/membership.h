@@ -47,6 +47,7 @@ class Memberships {
     [[nodiscard]] const Membership& latest() const { return held_.back().membership; }
     [[nodiscard]] Index latest_index() const { return held_.back().index; }  // where it stands in the log
     [[nodiscard]] const Membership& applied() const { return held_.front().membership; }
+    [[nodiscard]] const Membership& as_of(Index index) const;  // `index` is applied or later.
 
     // Whether it votes by the last committed one or a later one. Who does not, need not stand for elections.
     [[nodiscard]] bool may_vote(NodeId node) const;

@@ -47,6 +47,7 @@ struct AppendReply {
 struct Heartbeat {
     Index commit;  // already cut to what the follower is known to have
     std::uint64_t round = 0;
+    bool witness_stands_in = false;  // for the receiver, which could not replace the leader now
     friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
 };
 

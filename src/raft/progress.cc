@@ -9,7 +9,7 @@
 namespace kvbus::raft {
 
 bool Progress::may_send(std::uint64_t bytes, std::uint64_t window_bytes) const {
-    if (mode_ == Mode::fetch || mode_ == Mode::snapshot) return false;
+    if (mode_ == Mode::snapshot) return false;
     if (mode_ == Mode::probe) return !probe_sent_;
     if (in_flight_.empty() || bytes_in_flight_ + bytes <= window_bytes) return true;
     sometimes(Sometimes::follower_window_full);
@@ -19,6 +19,7 @@ bool Progress::may_send(std::uint64_t bytes, std::uint64_t window_bytes) const {
 void Progress::sent(Index last, std::uint64_t bytes) {
     if (mode_ == Mode::probe) {
         probe_sent_ = true;
+        probe_bytes_ = bytes;
         return;
     }
     KV_CHECK(last >= next_);
@@ -46,8 +47,8 @@ void Progress::accepted(Index match) {
 }
 
 void Progress::rejected(Index refused, Index candidate) {
-    const bool is_old = mode_ == Mode::fetch || mode_ == Mode::snapshot || refused <= match_ ||
-                        (mode_ == Mode::probe && refused != next_ - 1);
+    const bool is_old =
+        mode_ == Mode::snapshot || refused <= match_ || (mode_ == Mode::probe && refused != next_ - 1);
     if (is_old) return sometimes(Sometimes::old_refusal_ignored);
     silent_ = false;
     suspect_round_ = 0;
@@ -57,14 +58,9 @@ void Progress::rejected(Index refused, Index candidate) {
                                         : std::max(match_, std::min(candidate, refused - 1)) + 1);
 }
 
-void Progress::wait_for_fetch() {
+void Progress::wait_for_heartbeat() {
     probe_from(next_);
-    mode_ = Mode::fetch;
-}
-
-void Progress::fetched(bool is_needed) {
-    probe_from(next_);
-    probe_sent_ = is_needed;
+    probe_sent_ = true;
 }
 
 void Progress::wait_for_snapshot() {
@@ -108,7 +104,6 @@ void Progress::room_reported(Room room, Index last) {
 
 void Progress::lost() {
     lost_ = true;
-    if (mode_ == Mode::fetch) return;  // the fetch will be answered, and sent in vain
     probe_from(match_ + 1);
     probe_sent_ = true;  // until it is heard again
 }
@@ -126,7 +121,7 @@ void Progress::probe_from(Index next) {
     probe_sent_ = false;
     next_ = next;
     in_flight_.clear();
-    bytes_in_flight_ = 0;
+    bytes_in_flight_ = probe_bytes_ = 0;
 }
 
 bool Progress::awaits_answer() const {

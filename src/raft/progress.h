@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <deque>
 
+#include "raft/health.h"
 #include "raft/types.h"
 
 namespace kvbus::raft {
@@ -16,7 +17,6 @@ namespace kvbus::raft {
 enum class Mode : std::uint8_t {
     probe,      // where the logs part is not known, or a message was lost: one Append at a time
     replicate,  // sends ahead, as far as the byte window allows
-    fetch,      // what comes next is on disk only and has been asked for
     snapshot,   // what comes next is gone: a snapshot is offered with each heartbeat
 };
 
@@ -29,9 +29,22 @@ struct Pace {
     bool has_waiting_news = false;
 };
 
+// For raft/failure_detector.h.
+struct Activity {
+    Instant answered;  // The last reply to a heartbeat or to entries arrived then.
+    Instant advanced = Instant::min();
+    std::uint64_t delivered_bytes = 0;  // Counts acknowledged entries, and parts of snapshots.
+    StallTimer stall{};
+    bool is_stalled = false;
+    // Other large frames are on the link, in either direction, until this round of heartbeats is answered.
+    std::uint64_t other_bytes = 0;
+    std::uint64_t other_bytes_round = 0;
+    HealthTracker tracker{};
+};
+
 class Progress {
   public:
-    Progress(NodeId id, Index next, Instant now) : id_(id), next_(next), heard_(now) {}
+    Progress(NodeId id, Index next, Instant now) : activity{now}, id_(id), next_(next), heard_(now) {}
 
     [[nodiscard]] NodeId id() const { return id_; }
     [[nodiscard]] Index match() const { return match_; }
@@ -39,6 +52,9 @@ class Progress {
     [[nodiscard]] Mode mode() const { return mode_; }
     [[nodiscard]] bool is_idle() const { return in_flight_.empty(); }
     [[nodiscard]] std::uint64_t bytes_in_flight() const { return bytes_in_flight_; }
+    // Includes a probe, which does not count against the window.
+    [[nodiscard]] std::uint64_t unacknowledged_bytes() const { return bytes_in_flight_ + probe_bytes_; }
+    [[nodiscard]] Health health() const { return activity.tracker.health(); }
 
     // Whether an Append may go out now, given that its first entry has `bytes`.
     [[nodiscard]] bool may_send(std::uint64_t bytes, std::uint64_t window_bytes) const;
@@ -49,9 +65,8 @@ class Progress {
     void accepted(Index match);
     void rejected(Index refused, Index candidate);
 
-    void wait_for_fetch();
-    void fetched(bool is_needed);  // false: not what is needed any more
-    void wait_for_snapshot();      // until more is acknowledged, however the follower got it
+    void wait_for_heartbeat();  // Nothing is sent until the follower has answered one.
+    void wait_for_snapshot();   // until more is acknowledged, however the follower got it
 
     // Lost messages show when a whole heartbeat interval passes without an answer to what was sent. Then,
     // when the follower's heartbeat reply proves that it is there: what it never got is sent again, and if it
@@ -64,6 +79,7 @@ class Progress {
     // it has already: that it may still acknowledge.
     void room_reported(Room room, Index last);
     [[nodiscard]] Room room() const { return room_; }
+    [[nodiscard]] Index reported_last() const { return last_; }
     [[nodiscard]] bool takes(Index index) const { return room_ != Room::none || index <= last_; }
 
     // Its process died: whatever was under way is gone.
@@ -75,7 +91,9 @@ class Progress {
     std::uint64_t acknowledged_round = 0;  // of heartbeats
     Index sent_commit;                     // the highest commit index that a message to it carried
     std::uint64_t sent_round = 0;
+    EntryId sent_last;  // The last Append ended here.
     Pace pace;
+    Activity activity;
 
   private:
     void probe_from(Index next);
@@ -86,6 +104,7 @@ class Progress {
     Index next_;
     Mode mode_ = Mode::probe;
     bool probe_sent_ = false;
+    std::uint64_t probe_bytes_ = 0;
 
     struct Sent {
         Index last;

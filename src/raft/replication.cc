@@ -2,10 +2,12 @@
 
 #include <iterator>
 #include <numeric>
+#include <span>
 
 #include "base/check.h"
 #include "base/mutant.h"
 #include "base/sometimes.h"
+#include "raft/failure_detector.h"
 #include "raft/leadership.h"
 #include "raft/read_index.h"
 #include "raft/snapshot.h"
@@ -20,8 +22,8 @@ std::uint64_t bytes_of(const std::vector<Entry>& entries) {
 }
 
 void send_append(State& state, Progress& follower, EntryId previous, std::vector<Entry> entries) {
-    const Index last = previous.index + entries.size();
-    follower.sent_commit = std::max(follower.sent_commit, std::min(state.commit, last));
+    follower.sent_last = entries.empty() ? previous : entries.back().id;
+    follower.sent_commit = std::max(follower.sent_commit, std::min(state.commit, follower.sent_last.index));
     state.send_to(follower.id(), Append{previous, state.commit, std::move(entries)});
 }
 
@@ -31,17 +33,43 @@ Index first_to_fetch(const State& state, Index previous) {
     return std::max(previous, state.log_start.index + 1);
 }
 
-// The entry before `next` is no longer in memory: reads from there up to the memory window.
-void fetch(State& state, Progress& follower) {
-    const auto is_outstanding = [&](const LogFetch& fetch) { return fetch.follower == follower.id(); };
-    if (std::ranges::any_of(state.fetches_outstanding, is_outstanding))
-        return sometimes(Sometimes::fetch_across_leaders);
-    sometimes(Sometimes::fetch_started);
-    const Index first = first_to_fetch(state, follower.next() - 1);
-    const LogFetch fetch{follower.id(), first, state.log.base().index, state.config.append_bytes_max};
-    follower.wait_for_fetch();
+std::uint64_t free_window_of(const State& state, const Progress& follower) {
+    const std::uint64_t window_bytes = state.config.follower_window_bytes;
+    return window_bytes - std::min(window_bytes, follower.bytes_in_flight());
+}
+
+// The entry before `next` is no longer in memory. One read fills the follower's window, since it may have to
+// wait for a sync. A probe is a single Append.
+void fetch(State& state, const Progress& follower) {
+    if (std::ranges::count(state.fetches_outstanding, follower.id(), &LogFetch::follower) > 0) return;
+    sometimes(follower.is_idle() ? Sometimes::fetch_started : Sometimes::fetch_beside_entries_in_flight);
+    const std::uint64_t bytes_max =
+        follower.mode() == Mode::probe ? state.config.append_bytes_max : free_window_of(state, follower);
+    const LogFetch fetch{follower.id(), first_to_fetch(state, follower.next() - 1), state.log.base().index,
+                         bytes_max};
     state.fetches_outstanding.push_back(fetch);
     state.fetches_to_send.push_back(fetch);
+}
+
+// Returns how many of these entries fit into one Append. A larger entry goes alone.
+std::size_t count_for_append(const Config& config, std::span<const Entry> entries) {
+    std::size_t count = 1;
+    for (std::uint64_t bytes = entries.front().data.size(); count < entries.size(); ++count) {
+        bytes += entries[count].data.size();
+        if (bytes > config.append_bytes_max || count == append_entries_max) break;
+    }
+    return count;
+}
+
+// The last entry may exceed the window. Otherwise it would be read again and again until it fits.
+void send_fetched(State& state, Progress& follower, EntryId previous, std::span<const Entry> entries) {
+    do {
+        const std::span<const Entry> taken = entries.first(count_for_append(state.config, entries));
+        std::vector<Entry> copies(taken.begin(), taken.end());
+        follower.sent(taken.back().id.index, bytes_of(copies));
+        send_append(state, follower, std::exchange(previous, taken.back().id), std::move(copies));
+        entries = entries.subspan(taken.size());
+    } while (!entries.empty() && follower.mode() == Mode::replicate);
 }
 
 // Sends the next Append, if one may go out. False: that was all for now.
@@ -51,22 +79,26 @@ bool send_next(State& state, Progress& follower) {
     if (!has_news && follower.mode() != Mode::probe) return false;
     const std::uint64_t window_bytes = state.config.follower_window_bytes;
     const bool is_in_memory = first > state.log.base().index;
-    // What has to be fetched is of unknown size, and waits until nothing is under way.
-    const std::uint64_t first_bytes = !has_news      ? 0
-                                      : is_in_memory ? state.log.at(first).data.size()
-                                                     : window_bytes;
+    std::uint64_t first_bytes = 0;
+    // An entry on disk is of unknown size, and waits until a full Append fits.
+    if (has_news)
+        first_bytes = is_in_memory ? state.log.at(first).data.size() : state.config.append_bytes_max;
     if (!follower.may_send(first_bytes, window_bytes)) return false;
 
     const std::optional<Term> previous_term = state.log.term_of(first - 1);
     if (!previous_term) {
-        const bool is_gone = first - 1 < state.log_start.index;
-        is_gone ? wait_for_snapshot(state, follower) : fetch(state, follower);
+        if (first - 1 >= state.log_start.index) {
+            fetch(state, follower);
+        } else if (follower.is_idle()) {
+            wait_for_snapshot(state, follower);  // Earlier, an acknowledgement would end the offer again.
+        }
         return false;
     }
     std::vector<Entry> entries;
     if (has_news) {
-        const std::uint64_t room = window_bytes - std::min(window_bytes, follower.bytes_in_flight());
-        entries = state.log.slice(first, std::min(state.config.append_bytes_max, room), append_entries_max);
+        const std::uint64_t bytes_max =
+            std::min(state.config.append_bytes_max, free_window_of(state, follower));
+        entries = state.log.slice(first, bytes_max, append_entries_max);
     }
     follower.sent(first - 1 + entries.size(), bytes_of(entries));
     send_append(state, follower, {*previous_term, first - 1}, std::move(entries));
@@ -75,11 +107,9 @@ bool send_next(State& state, Progress& follower) {
 
 // Asks a follower that has all that was sent to acknowledge it again.
 void ask_again(State& state, Progress& follower) {
-    const Index last = follower.next() - 1;
-    const std::optional<Term> term = state.log.term_of(last);
-    sometimes(term ? Sometimes::lost_ack_asked_again : Sometimes::lost_ack_behind_the_window);
-    if (!term) return follower.send_again();  // has left the window: only a fetch can tell
-    send_append(state, follower, {*term, last}, {});
+    const bool is_in_memory = follower.sent_last.index >= state.log.base().index;
+    sometimes(is_in_memory ? Sometimes::lost_ack_asked_again : Sometimes::lost_ack_behind_the_window);
+    send_append(state, follower, follower.sent_last, {});
 }
 
 // Committed entries count too until they are on this node's disk: that may be the slowest, or full.
@@ -99,10 +129,17 @@ void handle_append_reply(State& state, NodeId from, const AppendReply& reply) {
     if (reply.accepted) {
         Index match = reply.match;
         if (mutated(Mutant::match_off_by_one) && match < state.log.last().index) match = match + 1;
+        const Index matched = progress->match();
+        const std::uint64_t unacknowledged = progress->unacknowledged_bytes();
         progress->accepted(match);
+        if (progress->match() > matched)
+            note_advance(state, *progress, unacknowledged - progress->unacknowledged_bytes());
         return advance_commit(state);
     }
+    const bool was_probing = progress->mode() == Mode::probe;
+    const Index probed = progress->next();
     progress->rejected(reply.match, state.log.last_at_most(reply.hint).index);
+    if (was_probing && progress->next() < probed) note_advance(state, *progress, 0);
 }
 
 void handle_heartbeat_reply(State& state, NodeId from, const HeartbeatReply& reply) {
@@ -111,6 +148,7 @@ void handle_heartbeat_reply(State& state, NodeId from, const HeartbeatReply& rep
         ++state.ignored;
         return;
     }
+    note_heartbeat_reply(state, *progress, reply);
     progress->room_reported(reply.room, reply.last);
     progress->acknowledged_round = std::max(progress->acknowledged_round, reply.round);
     if (progress->heartbeat_answered(reply.round, reply.last)) ask_again(state, *progress);
@@ -181,27 +219,24 @@ void handle_fetched(State& state, const LogFetch& fetch, std::vector<Entry> entr
     if (outstanding == state.fetches_outstanding.end()) return;
     state.fetches_outstanding.erase(outstanding);
     Progress* progress = follower(state, fetch.follower);
-    if (progress == nullptr || progress->mode() != Mode::fetch)
+    if (progress == nullptr || !progress->may_send(0, state.config.follower_window_bytes))
         return sometimes(Sometimes::fetch_answer_too_late);
 
     const Index previous = progress->next() - 1;
     if (fetch.first != first_to_fetch(state, previous)) {
         const bool is_gone = fetch.first <= state.log_start.index;
-        sometimes(is_gone ? Sometimes::fetch_overtaken_by_compaction : Sometimes::fetch_answer_not_needed);
-        return progress->fetched(false);  // it got further meanwhile, or the log was cut
+        // The follower is at another entry by now, or the log was cut.
+        return sometimes(is_gone ? Sometimes::fetch_overtaken_by_compaction
+                                 : Sometimes::fetch_answer_not_needed);
     }
-    progress->fetched(true);
     for (std::size_t i = 0; i < entries.size(); ++i)
         KV_CHECK(entries[i].id.index == fetch.first + i);
 
     const std::size_t previous_count = fetch.first == previous ? 1 : 0;
-    if (entries.size() <= previous_count) return;  // asked for again when the follower answers a heartbeat
+    // The disk has cut the log, and has not reported that yet. Asking again at once would spin.
+    if (entries.size() <= previous_count) return progress->wait_for_heartbeat();
     const EntryId previous_id = previous_count == 1 ? entries.front().id : state.log_start;
-    entries.resize(std::min(entries.size(), append_entries_max + previous_count));
-    entries.erase(entries.begin(), entries.begin() + static_cast<std::ptrdiff_t>(previous_count));
-    // A fetch brings two entries however large they are, since the first is mostly the previous one.
-    if (entries.front().data.size() >= fetch.bytes_max) entries.resize(1);
-    send_append(state, *progress, previous_id, std::move(entries));
+    send_fetched(state, *progress, previous_id, std::span(entries).subspan(previous_count));
 }
 
 }  // namespace kvbus::raft

@@ -21,6 +21,25 @@ void offer_snapshot(State& state, const Progress& follower) {
     state.send_to(follower.id(), InstallSnapshot{std::move(snapshot)});
 }
 
+// A reader may pause, as for a snapshot of its own. A follower that loads a snapshot does not advance at all,
+// and needs what follows that snapshot.
+std::optional<Index> log_needed_after(const State& state, Index absent_min) {
+    constexpr int timeouts_of_pause = 5;
+    const Instant lately = state.now - timeouts_of_pause * state.config.election_timeout_max;
+    std::optional<Index> lowest;
+    for (const Progress& follower : state.leadership->followers) {
+        const bool gets_snapshot = follower.mode() == Mode::snapshot;
+        const Instant active = gets_snapshot ? follower.activity.answered : follower.activity.advanced;
+        Index position = follower.mode() == Mode::probe ? follower.next() - 1 : follower.match();
+        if (gets_snapshot) position = state.snapshot->last.index;
+        const bool is_absent = follower.is_lost() || active < lately;
+        if (is_absent && (gets_snapshot || position < absent_min)) continue;
+        if (is_witness(state.membership(), follower.id())) continue;
+        if (position >= state.log_start.index) lowest = std::min(lowest.value_or(position), position);
+    }
+    return lowest;
+}
+
 void compact(State& state, const SnapshotMeta& snapshot, EntryId log_start) {
     if (state.snapshot && snapshot.last.index < state.snapshot->last.index) return;  // installed meanwhile
     KV_CHECK(log_start.index <= snapshot.last.index && snapshot.last.index <= state.applied,

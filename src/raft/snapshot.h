@@ -10,6 +10,8 @@ namespace kvbus::raft {
 void wait_for_snapshot(State& state, Progress& follower);  // what it needs next is gone
 void offer_snapshot(State& state, const Progress& follower);
 
+// Only a leader may call it.
+[[nodiscard]] std::optional<Index> log_needed_after(const State& state, Index absent_min);
 void compact(State& state, const SnapshotMeta& snapshot, EntryId log_start);
 
 [[nodiscard]] bool install_snapshot(State& state, const SnapshotMeta& snapshot);

@@ -5,6 +5,9 @@
 #include <optional>
 #include <utility>
 
+#include "base/mutant.h"
+#include "base/sometimes.h"
+#include "raft/failure_detector.h"
 #include "raft/leadership.h"
 #include "raft/read_index.h"
 #include "raft/replication.h"
@@ -13,32 +16,19 @@
 namespace kvbus::raft {
 namespace {
 
-constexpr int heartbeats_of_patience = 4;
 // A recent floor keeps a member that starts from an old copy of its disk from winning with the witness.
 constexpr int timeouts_between_floors = 10;
+// In this many long election timeouts, the other members notice a lossy leader and replace it.
+constexpr int timeouts_of_suspicion = 2;
 
-using Position = std::optional<Index>;  // A silent voter has none, which is less than any index.
-
-Duration patience_of(const State& state) {
-    return heartbeats_of_patience * state.config.heartbeat_interval + state.election.round_trip;
-}
-
-// A voter that keeps up is heard, or acknowledges an entry, within this time.
-Duration usual_delay_of(const State& state) {
-    return patience_of(state) - heartbeats_of_patience / 2 * state.config.heartbeat_interval;
-}
-
-// This node's own stall does not count.
-Duration time_since(const State& state, Instant then) {
-    return state.now - std::max(then, state.silence.resumed);
-}
+using Position =
+    std::optional<Index>;  // A voter that does not keep up has none, which is less than any index.
 
 Position position_of(State& state, NodeId voter) {
-    if (voter == state.config.self) return state.log.durable();
-    const Progress* progress = follower(state, voter);
-    if (progress->is_lost() || time_since(state, progress->heard()) >= patience_of(state))
-        return std::nullopt;
-    return progress->match();
+    if (voter == state.config.self) return is_own_disk_stalled(state) ? Position{} : state.log.durable();
+    const Progress& progress = *follower(state, voter);
+    const bool keeps_up = progress.health() == Health::current || progress.health() == Health::unknown;
+    return keeps_up ? progress.match() : Position{};
 }
 
 // What a quorum has reached, without and with the help of a witness.
@@ -48,6 +38,7 @@ struct Reach {
 };
 
 Reach reach_of(State& state) {
+    if (state.leadership->stand_in.has_ended) return {};
     const auto with_witnesses_at = [&](Position position) {
         return reached_by_quorum(state.membership(), [&](NodeId voter) {
             return is_witness(state.membership(), voter) ? position : position_of(state, voter);
@@ -57,21 +48,15 @@ Reach reach_of(State& state) {
             with_witnesses_at(Index{std::numeric_limits<std::uint64_t>::max()})};
 }
 
-// Measures the time from when a witness could commit an entry until the members do so by themselves.
-void update_need(State& state, const Reach& reach) {
-    StandIn& stand_in = state.leadership->stand_in;
-    const Duration waited = time_since(state, stand_in.since);
-    if (!reach.alone) stand_in.is_needed = true;
-    if (reach.alone >= stand_in.awaited) {
-        if (waited < usual_delay_of(state) || reach.alone == reach.helped) stand_in.is_needed = false;
-    } else if (waited >= patience_of(state)) {
-        stand_in.is_needed = true;
-        stand_in.overdue = stand_in.awaited;
-    } else {
-        return;
-    }
-    stand_in.awaited = *reach.helped;
-    stand_in.since = state.now;
+// If the fault is in this leader's link, a stand-in would leave the cluster with the one member that is about
+// to drop out. A closed connection is no such sign, and a long silence outweighs it.
+bool suspects_own_link(State& state, const WitnessProgress& witness) {
+    const Duration suspicion = timeouts_of_suspicion * state.config.election_timeout_max;
+    if (witness.missed == never || state.now - witness.missed >= suspicion) return false;
+    return std::ranges::any_of(state.leadership->followers, [&](const Progress& member) {
+        return may_lead(state.membership(), member.id()) && !member.is_lost() &&
+               !answers_promptly(state, member) && silence_of(state, member) < suspicion;
+    });
 }
 
 bool all_have(State& state, const std::vector<NodeId>& voters, Index index) {
@@ -79,15 +64,23 @@ bool all_have(State& state, const std::vector<NodeId>& voters, Index index) {
 }
 
 std::vector<NodeId> choose_holders(State& state, const std::vector<NodeId>& present, const Reach& reach) {
-    const StandIn& stand_in = state.leadership->stand_in;
-    if (!stand_in.is_needed) return {};
-    if (are_valid_holders(state.membership(), present) && all_have(state, present, stand_in.overdue))
-        return present;
+    if (!state.leadership->stand_in.is_needed) return {};
+    if (are_valid_holders(state.membership(), present) && all_have(state, present, Index{})) return present;
     std::vector<NodeId> fastest = voters_of(state.membership());
     std::erase_if(fastest, [&](NodeId voter) {
         return is_witness(state.membership(), voter) || position_of(state, voter) < reach.helped;
     });
     return fastest;
+}
+
+// The leader gives up nothing, since it cannot commit with these holders either. But it could not renew them
+// at a witness that is out of reach, so the record stays then, unless the leader stops.
+void release_useless_holders(State& state, WitnessProgress& witness) {
+    if (witness.latest.record.holders.empty() || mutated(Mutant::witness_not_released_at_stop)) return;
+    if (!state.leadership->stand_in.has_ended && !answers_promptly(state, *follower(state, witness.id)))
+        return;
+    sometimes(Sometimes::witness_released_without_quorum);
+    send_record(state, witness, {});
 }
 
 void direct(State& state, WitnessProgress& witness, const Reach& reach) {
@@ -104,10 +97,23 @@ void direct(State& state, WitnessProgress& witness, const Reach& reach) {
     if (holders.empty()) {
         if (floor.term != state.term || reach.alone < floor.index) return;
     } else {
-        const bool is_heard = state.now - follower(state, witness.id)->heard() < usual_delay_of(state);
+        const bool is_heard = answers_promptly(state, *follower(state, witness.id));
         if (!all_have(state, holders, floor.index) || !(is_heard || restores)) return;
+        if (record.holders.empty() && suspects_own_link(state, witness))
+            return sometimes(Sometimes::leader_suspects_own_link);
     }
     send_record(state, witness, std::move(holders));
+}
+
+// A witness that has died, or has not answered this leader yet, says nothing about the leader's link.
+void note_missed_answers(State& state, WitnessProgress& witness) {
+    const Progress& progress = *follower(state, witness.id);
+    if (progress.is_lost()) {
+        witness.missed = never;
+    } else if (progress.acknowledged_round != 0 && !answers_promptly(state, progress) &&
+               state.silence.resumed <= progress.heard()) {
+        witness.missed = state.now;
+    }
 }
 
 }  // namespace
@@ -122,26 +128,20 @@ void track_witnesses(State& state) {
     if (witnesses.empty()) state.leadership->stand_in.is_needed = false;
 }
 
-// Otherwise a failover would take the leader's patience longer.
-void note_absent_voters(State& state, NodeId lost_leader) {
-    if (state.leadership->witnesses.empty()) return;
-    for (Progress& progress : state.leadership->followers) {
-        if (!may_lead(state.membership(), progress.id()) || state.election.tally.has_answered(progress.id()))
-            continue;
-        progress.hear(progress.id() == lost_leader ? state.now - patience_of(state)
-                                                   : state.election.campaign_began);
-    }
-}
-
 void direct_witnesses(State& state) {
-    if (state.leadership->witnesses.empty()) return;
+    LeaderState& leadership = *state.leadership;
+    if (leadership.witnesses.empty()) return;
     const Reach reach = reach_of(state);
-    if (reach.helped) {
-        update_need(state, reach);
-        for (WitnessProgress& witness : state.leadership->witnesses)
+    if (reach.helped) leadership.stand_in.is_needed = !reach.alone;
+    for (WitnessProgress& witness : leadership.witnesses) {
+        note_missed_answers(state, witness);
+        if (reach.helped) {
             direct(state, witness, reach);
+        } else {
+            release_useless_holders(state, witness);
+        }
     }
-    if (!state.leadership->stand_in.is_needed) return;
+    if (!leadership.stand_in.is_needed) return;
     advance_commit(state);
     confirm_reads(state);
 }
@@ -159,6 +159,26 @@ std::vector<NodeId> holders_in_effect(const State& state) {
         if (!witness.former_holders.empty()) return witness.former_holders;
     }
     return {};
+}
+
+bool stands_in_for(const State& state, NodeId member) {
+    const auto omits_member = [&](const std::vector<NodeId>& holders) {
+        return !holders.empty() && !std::ranges::binary_search(holders, member);
+    };
+    return std::ranges::any_of(state.leadership->witnesses, [&](const WitnessProgress& witness) {
+        return is_voter(state.membership(), witness.id) && may_lead(state.membership(), member) &&
+               (omits_member(witness.latest.record.holders) || omits_member(witness.former_holders));
+    });
+}
+
+bool stands_in_without_use(const State& state) {
+    const LeaderState& leadership = *state.leadership;
+    if (!leadership.stand_in.is_needed) return false;
+    const Index last = state.log.last().index;
+    return reached_by_quorum(state.membership(), [&](NodeId voter) {
+               if (voter == state.config.self) return last;
+               return std::ranges::find(leadership.followers, voter, &Progress::id)->match();
+           }) == last;
 }
 
 }  // namespace kvbus::raft

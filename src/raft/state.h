@@ -21,11 +21,12 @@ namespace kvbus::raft {
 
 // election.cc
 struct Election {
-    Instant deadline;       // to campaign, unless a leader is heard before; unused while leading
-    Instant leader_heard;   // of the known leader
-    VoteTally tally;        // of the campaign under way
-    bool abstains = false;  // never campaigns
-    Duration round_trip{};  // Core::set_round_trip()
+    Instant deadline;          // to campaign, unless a leader is heard before; unused while leading
+    Instant leader_heard;      // of the known leader
+    VoteTally tally;           // of the campaign under way
+    bool abstains = false;     // never campaigns
+    bool is_stopping = false;  // Core::begin_to_stop()
+    Duration round_trip{};     // Core::set_round_trip()
 
     // After the death of a leader was reported (peer_lost):
     NodeId lost_leader;        // until another is known
@@ -35,7 +36,8 @@ struct Election {
     std::set<NodeId> denied_candidates;  // see note_denied_candidate(); cleared when a leader is heard
 
     Instant campaign_began;
-    std::vector<NodeId> needed_holders;  // Core::needed_holders()
+    std::vector<Envelope> deferred_requests;  // for the votes of witnesses; rule 20 of witness.h
+    std::vector<NodeId> needed_holders;       // Core::needed_holders()
 };
 
 // silence.cc
@@ -70,20 +72,22 @@ struct WitnessProgress {
     WitnessRequest latest{};  // Its serial number is 0 before the first record.
     Instant asked{};
     bool is_acknowledged = false;
-    bool has_stored_holders = false;  // The witness has a record with the holders of `latest`.
+    Instant unacknowledged_since = never;  // Later records do not move it.
+    bool has_stored_any = false;           // The witness has acknowledged a record of this term.
+    bool has_stored_holders = false;       // The witness has a record with the holders of `latest`.
     std::vector<NodeId>
         former_holders{};  // These may be on the witness's disk until `latest` is acknowledged.
 
     std::uint64_t blank_incarnation = 0;  // The witness has last reported this number.
     std::uint64_t confirming_round = 0;   // The first heartbeat round after that report.
+
+    Instant missed = never;  // stand_in.cc: when its answer was last overdue
 };
 
 // stand_in.cc
 struct StandIn {
     bool is_needed = false;
-    Index awaited;  // The help of a witness could have committed this entry at `since`.
-    Instant since;
-    Index overdue;  // The last awaited entry that a majority of the members did not store in time.
+    bool has_ended = false;  // Core::release_witnesses()
 };
 
 // leadership.cc, replication.cc
@@ -98,6 +102,7 @@ struct LeaderState {
     EntryId elected_with;  // The log ended here at the election.
     std::vector<WitnessProgress> witnesses;
     StandIn stand_in;
+    StallTimer own_stall;  // failure_detector.cc
 };
 
 // persistence.cc
@@ -144,6 +149,8 @@ struct Core::State {
     std::optional<WitnessRecord> record;  // of this witness
     std::uint64_t incarnation = 0;        // of this witness's process; random
     WitnessBrief brief;                   // for the witnesses of this leader
+    Term
+        counted_in;  // The last heartbeat was of this term, and said that no witness stands in for this node.
 
     // For the next Ready.
     std::vector<Envelope> send;

@@ -12,6 +12,14 @@ bool precedes(EntryId one, EntryId other) {
     return std::pair(one.term, one.index) < std::pair(other.term, other.index);
 }
 
+// A floor of its record's own term was committed. Every later leader of that history has that entry, and puts
+// the entries of its own term behind it.
+bool sinks_below_commit(const WitnessRecord& stored, const WitnessRecord& record) {
+    if (stored.floor.term != stored.term || mutated(Mutant::witness_lets_floor_sink)) return false;
+    const bool is_of_later_term = record.floor.term > stored.floor.term;
+    return record.floor.index < stored.floor.index + (is_of_later_term ? 1 : 0);
+}
+
 }  // namespace
 
 bool is_blank_witness(const State& state) {
@@ -40,12 +48,15 @@ void handle_witness_request(State& state, NodeId from, const WitnessRequest& req
     if (mutated(Mutant::blank_witness_takes_delayed_record)) names_this_process = request.incarnation != 0;
     if (!state.record && !names_this_process) return;
     if (state.record && state.record->term == record.term) {
+        const bool holds_record = mutated(Mutant::witness_acknowledges_other_record)
+                                      ? record.serial == state.record->serial
+                                      : record == *state.record;
         // The first copy is acknowledged by its write.
-        if (record.serial == state.record->serial && hard_state_is_durable(state))
-            state.send_to(from, WitnessReply{record.serial});
+        if (holds_record && hard_state_is_durable(state)) state.send_to(from, WitnessReply{record.serial});
         if (record.serial == state.record->serial) return;
         if (record.serial < state.record->serial && !mutated(Mutant::witness_takes_earlier_record)) return;
     }
+    if (state.record && sinks_below_commit(*state.record, record)) return;
     state.record = record;
     if (!state.vote) state.vote = from;
     adopt_members_of_record(state);
@@ -58,11 +69,27 @@ bool reaches_floor(const State& state, EntryId candidate_last) {
            mutated(Mutant::witness_ignores_floor);
 }
 
+// Rule 14 asks only the voters of one leader, which may not count this candidate among them.
+bool asks_witnesses_last(const State& state) {
+    const Membership& membership = state.membership();
+    const auto is_among = [&](const std::vector<NodeId>& voters) {
+        return std::ranges::binary_search(voters, state.config.self);
+    };
+    const bool votes_in_both_halves =
+        is_among(membership.voters) && (membership.outgoing.empty() || is_among(membership.outgoing));
+    return !votes_in_both_halves && !mutated(Mutant::witness_asked_before_members);
+}
+
 // The leader of a later term had all that was committed before it.
-std::vector<NodeId> holders_needed_by(const State& state, EntryId candidate_last) {
+std::vector<NodeId> holders_needed_by(const State& state, NodeId candidate, EntryId candidate_last) {
     if (!state.record || candidate_last.term > state.record->term || mutated(Mutant::witness_ignores_holders))
         return {};
-    return state.record->holders;
+    if (!state.record->holders.empty() || reaches_floor(state, candidate_last)) return state.record->holders;
+    // The vote is denied. The candidate learns that it waits for one of the others, and can say so.
+    std::vector<NodeId> others = voters_of(state.membership());
+    std::erase_if(others,
+                  [&](NodeId voter) { return voter == candidate || !may_lead(state.membership(), voter); });
+    return others;
 }
 
 EntryId floor_of_next_record(const State& state) {
@@ -93,6 +120,7 @@ void send_record(State& state, WitnessProgress& witness, std::vector<NodeId> hol
         confirmed_incarnation(state, witness)};
     witness.asked = state.now;
     witness.is_acknowledged = false;
+    witness.unacknowledged_since = std::min(witness.unacknowledged_since, state.now);
     state.send_to(witness.id, witness.latest);
 }
 
@@ -104,9 +132,23 @@ void handle_witness_reply(State& state, NodeId from, const WitnessReply& reply) 
         if (std::exchange(witness->blank_incarnation, reply.incarnation) != reply.incarnation)
             witness->confirming_round = leadership.round + 1;
     } else if (reply.serial == witness->latest.record.serial) {
-        witness->is_acknowledged = witness->has_stored_holders = true;
+        witness->is_acknowledged = witness->has_stored_holders = witness->has_stored_any = true;
+        witness->unacknowledged_since = never;
         witness->former_holders.clear();
     }
+}
+
+RecordState record_state(const State& state) {
+    // Even the farthest witness answers within half an election timeout.
+    const Duration wait_max = 2 * state.config.election_timeout_max;
+    for (const WitnessProgress& witness : state.leadership->witnesses) {
+        if (!is_voter(state.membership(), witness.id)) continue;
+        if (witness.unacknowledged_since != never && state.now - witness.unacknowledged_since >= wait_max)
+            return RecordState::overdue;
+        if (!witness.has_stored_any || witness.blank_incarnation != witness.latest.incarnation)
+            return RecordState::missing;
+    }
+    return RecordState::stored;
 }
 
 bool are_valid_holders(const Membership& membership, std::span<const NodeId> holders) {

@@ -28,6 +28,15 @@
 //  14. a leader restores it only after all voters with a log have confirmed that leader since, which shows
 //      that the lost disk knew no later term;
 //  15. it stores only a record that names its incarnation, and so no delayed one.
+// Members that start from empty disks or old copies repeat terms and serial numbers. Therefore a witness
+//  16. acknowledges only the very record that it holds;
+//  17. keeps the epochs of its record, and stores no record of another history
+//  (node/membership/founding_guard.h);
+//  18. stores no record whose floor shows that its leader lacks an earlier, committed floor.
+// So that a stop is no worse than a crash,
+//  19. a leader releases the witness when its holders can commit no more.
+// While the members change, rule 14 may not ask a candidate for which the lost disk has voted. Therefore
+//  20. a candidate that is being added or removed asks a witness last, when no other vote is missing.
 #pragma once
 
 #include <algorithm>
@@ -46,7 +55,12 @@ void report_blank_to_candidate(State& state, NodeId candidate, Term term);
 void adopt_members_of_record(State& state);
 void handle_witness_request(State& state, NodeId from, const WitnessRequest& request);
 [[nodiscard]] bool reaches_floor(const State& state, EntryId candidate_last);
-[[nodiscard]] std::vector<NodeId> holders_needed_by(const State& state, EntryId candidate_last);
+[[nodiscard]] std::vector<NodeId> holders_needed_by(const State& state, NodeId candidate,
+                                                    EntryId candidate_last);
+
+// --- at a candidate ---
+
+[[nodiscard]] bool asks_witnesses_last(const State& state);
 
 // --- at the leader ---
 
@@ -55,6 +69,7 @@ void handle_witness_request(State& state, NodeId from, const WitnessRequest& req
 [[nodiscard]] std::uint64_t confirmed_incarnation(const State& state, const WitnessProgress& witness);
 void send_record(State& state, WitnessProgress& witness, std::vector<NodeId> holders);
 void handle_witness_reply(State& state, NodeId from, const WitnessReply& reply);
+[[nodiscard]] RecordState record_state(const State& state);
 
 // Whether the holders can be counted, and whether one of them can lead after a change of members.
 [[nodiscard]] bool are_valid_holders(const Membership& membership, std::span<const NodeId> holders);

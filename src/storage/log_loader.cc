@@ -330,6 +330,8 @@ Result<wire::Identity> settle_identity(const Rocks& rocks, const Beginning& begi
     if (beginning.provisional && (name.empty() || (*stored)->node_name == name)) return **stored;
     const wire::Identity identity = wire::restored_from(beginning.configured, (*stored)->origin);
     if (**stored == identity) return identity;
+    for (const wire::Identity& other : beginning.other_identities)
+        if (**stored == wire::restored_from(other, (*stored)->origin)) return **stored;
     const auto text = [](const wire::Identity& id) {
         return fmt::format("member {} ({:x}) of cluster {:x}", id.node_name, id.node.value, id.cluster.value);
     };

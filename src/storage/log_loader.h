@@ -65,6 +65,7 @@ struct Beginning {
     std::uint64_t origin = 0;                        // of what was restored here; 0: nothing was
     std::optional<wire::SnapshotManifest> snapshot;  // that counts, with the log behind it
     std::optional<machine::Machine> machine;         // of that snapshot
+    std::vector<wire::Identity> other_identities{};  // as in StoreOptions
 };
 
 // The identity in the database, which follows from the configured one and the origin; a database that has

@@ -140,6 +140,7 @@ Result<LogStore::Opened> LogStore::open(const StoreOptions& options, const Apply
     if (!beginning.ok() && is_new) mark->remove();
     if (!beginning.ok()) return beginning.error();
     beginning->provisional = options.provisional;
+    beginning->other_identities = options.other_identities;
     if (auto cut = cut_torn_end(options.dir, mark->sequence()); !cut.ok()) return cut.error();
     auto rocks = Rocks::open(options.dir, create, options.disk_free_min);
     if (!rocks.ok()) return rocks.error();

@@ -35,6 +35,7 @@ struct StoreOptions {
     raft::Membership membership{};  // that a new one begins with, also with what was restored from a backup
     machine::Limits machine{};      // of the one that is built
     bool provisional = false;
+    std::vector<wire::Identity> other_identities{};  // An old directory may have one of these instead.
     // Asked for the identity instead, when there is none yet. Without both, a directory must have one.
     std::function<Result<wire::Identity>()> newcomer{};
     std::uint64_t disk_free_min =

@@ -13,6 +13,7 @@
 
 #include "machine/migration/step.h"
 #include "machine/operation_counts.h"
+#include "wire/witness_report.h"
 
 namespace kvbus::wire {
 
@@ -28,6 +29,8 @@ struct LinkStatus {
 
 // Unlike the other alarms, this one only warns: the member that has it refuses no work.
 constexpr std::string_view witness_alarm = "WITNESS";
+// The failure of the check `witness` in /readyz.
+constexpr std::string_view stood_in_reason = "the witness stands in for this member";
 
 [[nodiscard]] inline std::vector<Alarm> without_warnings(std::vector<Alarm> alarms) {
     std::erase_if(alarms, [](const Alarm& alarm) { return alarm.type == witness_alarm; });
@@ -59,9 +62,7 @@ struct NodeStatus : EndpointStatus {
     std::string export_warning{};    // It says why a stop of kvbus-etcd would not export.
     std::uint64_t held_level = 0;    // This is the lowest hold-level of the members, or 0.
     std::uint64_t records_hash = 0;  // See Machine::records_hash(). It is 0 while unknown.
-    std::string certificate_file{};  // This file has the certificate that needs renewal first.
-    std::uint64_t certificate_expiry_s = 0;
-    std::uint64_t certificate_expires_soon = 0;
+    CertificateStatus certificate{};
     // These counters are for etcd's metrics.
     machine::OperationCounts operations{};
     std::uint64_t log_bytes_written = 0;
@@ -73,6 +74,11 @@ struct NodeStatus : EndpointStatus {
     std::uint64_t witness_stands_in = 0;
     std::uint64_t is_blank_witness = 0;
     std::uint64_t leader_priority = 0;
+    std::uint64_t is_stood_in_for = 0;
+    std::uint64_t witness_lacks_record = 0;
+    // The voting witness has said this in its last greeting.
+    std::string witness_version{};
+    WitnessReport witness_report{};
     std::vector<Member> members{};  // Only the status page uses it. It is not sent.
 
     [[nodiscard]] bool is_witness(NodeId member) const { return std::ranges::count(witnesses, member) > 0; }

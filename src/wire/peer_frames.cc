@@ -53,11 +53,44 @@ bool has_role(const Greeting& greeting) {
     return greeting.leader_priority != 0 || greeting.is_witness;
 }
 
-void fields_after_log(auto& io, auto& greeting) {
+void fields_after_log(auto& io, Of<Greeting> auto& greeting) {
     if (io.rare(greeting.held_level || has_role(greeting))) io("held_level", greeting.held_level);
     if (!io.rare(has_role(greeting))) return;
     io("leader_priority", greeting.leader_priority);
     io("is_witness", greeting.is_witness);
+    const bool has_report = greeting.report.disk_free_bytes != 0 || greeting.report.disk_free_min_bytes != 0;
+    if (!io.rare(!greeting.unreached.empty() || has_report)) return;
+    io("unreached", list(greeting.unreached, limits::members_max));
+    if (io.rare(has_report)) io("report", greeting.report);
+}
+
+void fields_after_log(auto& io, Of<raft::Heartbeat> auto& heartbeat) {
+    if (io.rare(heartbeat.witness_stands_in)) io("witness_stands_in", heartbeat.witness_stands_in);
+}
+
+void fields_after_log(auto& io, Of<Forward> auto& forward) {
+    if (io.rare(forward.announced_bytes != 0)) io("announced_bytes", forward.announced_bytes);
+}
+
+// Calls `visit` with the body if its kind has fields_after_log(). Returns whether it has.
+bool visit_with_tail(Of<PeerBody> auto& body, const auto& visit) {
+    const auto call = [&](auto* found) {
+        if (found != nullptr) visit(*found);
+        return found != nullptr;
+    };
+    if (auto* message = std::get_if<raft::Message>(&body))
+        return call(std::get_if<raft::Heartbeat>(&message->body));
+    return call(std::get_if<Greeting>(&body)) || call(std::get_if<Forward>(&body));
+}
+
+bool needs_tail(const Greeting& greeting) {
+    return greeting.held_level || has_role(greeting);
+}
+bool needs_tail(const raft::Heartbeat& heartbeat) {
+    return heartbeat.witness_stands_in;
+}
+bool needs_tail(const Forward& forward) {
+    return forward.announced_bytes != 0;
 }
 
 template <class Source>
@@ -76,9 +109,9 @@ Result<PeerFrame> read_peer_frame(Source source) {
                                               ", this member speaks " + std::to_string(peer_version)};
         } else if (choose(std::get<raft::Message>(frame.body).body, kind) || choose(frame.body, kind)) {
             chosen_fields(io, frame.body);
-            auto* greeting = std::get_if<Greeting>(&frame.body);
-            if (greeting != nullptr ? io.is_at_array() : io.rare(true)) io("log", frame.header.log.emplace());
-            if (greeting != nullptr) fields_after_log(io, *greeting);
+            const bool may_have_tail = visit_with_tail(frame.body, [](auto&) {});
+            if (may_have_tail ? io.is_at_array() : io.rare(true)) io("log", frame.header.log.emplace());
+            visit_with_tail(frame.body, [&](auto& body) { fields_after_log(io, body); });
         } else {
             refusal = {Code::unsupported, "peer frame: unknown kind " + std::to_string(kind)};
         }
@@ -96,8 +129,8 @@ std::string encode_peer_frame(const PeerHeader& header, const PeerBody& body) {
     const auto* message = std::get_if<raft::Message>(&body);
     if (message != nullptr) check_indexes(*message);
     const std::uint64_t kind = message != nullptr ? kind_number(message->body) : kind_number(body);
-    const auto* greeting = std::get_if<Greeting>(&body);
-    const bool has_tail = greeting != nullptr && (greeting->held_level || has_role(*greeting));
+    bool has_tail = false;
+    visit_with_tail(body, [&](const auto& each) { has_tail = needs_tail(each); });
     std::string frame;
     append_large_array(frame, [&](auto& io) {
         head_fields(io, header, peer_version, kind);
@@ -105,7 +138,7 @@ std::string encode_peer_frame(const PeerHeader& header, const PeerBody& body) {
         AllFields<std::remove_reference_t<decltype(io)>> all{{}, io};
         chosen_fields(all, body);
         if (header.log) io("log", *header.log);
-        if (has_tail) fields_after_log(io, *greeting);
+        visit_with_tail(body, [&](const auto& each) { fields_after_log(io, each); });
     });
     return frame;
 }

@@ -18,6 +18,7 @@
 #include "wire/founding.h"
 #include "wire/members.h"
 #include "wire/snapshot.h"
+#include "wire/witness_report.h"
 
 namespace kvbus::wire {
 
@@ -55,6 +56,9 @@ struct Greeting {
     machine::Level held_level{};    // the cluster's level must not be raised above it; none: it may
     std::uint64_t leader_priority = 0;
     bool is_witness = false;
+    // Of a member with a priority: the members that have not answered its greetings lately.
+    std::vector<NodeId> unreached{};
+    WitnessReport report{};  // of a witness
 };
 
 // The public keys of the members and the cluster, for raft::WitnessBrief::keys.
@@ -80,6 +84,9 @@ struct Forward {
     Term term{};               // of the leader that it is for; none: from an older release, which repeats ids
     std::uint64_t origin = 0;  // the first id of the sending process, which names it
     std::uint64_t sent_us = 0;  // by the leader's clock, as far as the sender knows it; 0: not known
+    // Of a frame without commands: a frame of this size follows, behind which the replies to heartbeats will
+    // wait.
+    std::uint64_t announced_bytes = 0;
 };
 
 struct ForwardedOutcome {

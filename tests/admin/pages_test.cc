@@ -44,6 +44,14 @@ TEST_F(Pages, AliveIsLessThanReadyAndThatLessThanHealthy) {
     EXPECT_EQ(checks(), (std::array{200, 200, 503}));
 }
 
+TEST_F(Pages, AMemberIsNotReadyWhileTheWitnessStandsInForIt) {
+    published_.health = node::Health::good;
+    status_.is_stood_in_for = 1;
+    publish();
+    EXPECT_EQ(checks(), (std::array{200, 503, 200}));
+    EXPECT_THAT(get("/readyz").body, testing::StartsWith("[-]witness failed"));
+}
+
 TEST_F(Pages, ALoopOrADiskThatStandsStillFailsAll) {
     publish();
     now_ += 10s;

@@ -20,6 +20,14 @@ TEST(HealthPages, ListTheirChecksWhenVerboseOrFailing) {
         "503 [+]data_corruption ok\n[+]serializable_read ok\n[-]linearizable_read failed: RAFT NO LEADER\n");
 }
 
+TEST(HealthPages, AMemberIsNotReadyWhileTheWitnessStandsInForIt) {
+    const HealthState state{.is_stood_in_for = true, .has_witness = true};
+    EXPECT_TRUE(
+        health_at("/readyz", state).ends_with("[-]witness failed: the witness stands in for this member\n"));
+    EXPECT_EQ(health_at("/readyz?exclude=witness", state), "200 ok\n");
+    EXPECT_TRUE(health_at("/health", state).starts_with("200"));
+}
+
 TEST(HealthPages, AMemberWithoutLeaderIsLive) {
     EXPECT_EQ(health_at("/livez", {.has_leader = false}), "200 ok\n");
     EXPECT_TRUE(health_at("/livez", {.is_cut_off = true}).starts_with("503 [-]serializable_read"));

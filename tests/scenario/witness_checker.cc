@@ -38,6 +38,13 @@ void WitnessChecker::will_send(NodeId from, const raft::Envelope& envelope,
         raft::EntryId& longest = witnesses_[envelope.to].longest_logs[from];
         if (is_at_most(longest, request->last)) longest = request->last;
     }
+    if (const auto* reply = std::get_if<raft::VoteReply>(&body);
+        reply != nullptr && !reply->pre && reply->granted)
+        supported_.emplace(term, envelope.to);
+    if (const auto* request = std::get_if<raft::VoteRequest>(&body); request != nullptr && !request->pre) {
+        const raft::Membership membership = members();
+        if (raft::is_witness(membership, envelope.to)) check_asked_last(from, term, membership);
+    }
     const auto* request = std::get_if<raft::WitnessRequest>(&body);
     if (request == nullptr) return;
     Witness& witness = witnesses_[envelope.to];
@@ -50,6 +57,19 @@ void WitnessChecker::will_send(NodeId from, const raft::Envelope& envelope,
                witness.confirmations.contains({term, voter});
     });
     if (is_confirmed) witness.first_restoring_serial.emplace(term, request->record.serial);
+}
+
+// Rule 20. A request that has waited for the disk may leave after its sender has followed a leader of that
+// term.
+void WitnessChecker::check_asked_last(NodeId candidate, Term term, const raft::Membership& members) const {
+    const auto is_among = [&](const std::vector<NodeId>& voters) {
+        return std::ranges::count(voters, candidate) > 0;
+    };
+    if (is_among(members.voters) && (members.outgoing.empty() || is_among(members.outgoing))) return;
+    const MemoryDisk::Stored& written = disks_[candidate.value - 1].written();
+    if (written.id_at(written.last()).term >= term || supported_.contains({term, candidate})) return;
+    throw Violation(raft::number(candidate) +
+                    " is being added or removed, and asks a witness before any member");
 }
 
 void WitnessChecker::check_promise(NodeId from, const raft::Envelope& envelope) const {

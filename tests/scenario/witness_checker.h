@@ -53,10 +53,13 @@ class WitnessChecker {
         return disks_[node.value - 1].durable().hard_state;
     }
     [[nodiscard]] bool protects(const raft::WitnessRecord& record, raft::EntryId entry) const;
+    void check_asked_last(NodeId candidate, Term term, const raft::Membership& members) const;
 
     std::span<const MemoryDisk> disks_;
     IsDurableAt is_durable_at_;
     std::map<NodeId, Witness> witnesses_;
+    // In these terms a member with a log has voted for that candidate.
+    std::set<std::pair<Term, NodeId>> supported_;
 };
 
 }  // namespace kvbus::scenario

@@ -10,7 +10,7 @@ add_library(sim STATIC
   world.cc founding/old_copies.cc founding/second_founding.cc claimant.cc ${oracle}/describe.cc ${oracle}/difference.cc ${oracle}/random_auth.cc ${oracle}/random_commands.cc
   ${oracle}/reference_auth.cc ${oracle}/reference_machine.cc ${oracle}/reference_time.cc
   ${oracle}/reference_condition.cc ${oracle}/reference_permissions.cc ${oracle}/reference_range.cc ${scenario}/checker.cc ${scenario}/memory_disk.cc
-  ${scenario}/witness_checker.cc witness_faults.cc)
+  ${scenario}/witness_checker.cc witness_faults.cc promises/promises.cc promises/rollback.cc)
 target_link_libraries(sim PUBLIC kvbus_node_simulated kvbus_client_core_simulated linearizability
                           PRIVATE CLI11::CLI11 fmt::fmt)
 target_include_directories(sim PUBLIC ${PROJECT_SOURCE_DIR}/tests)

@@ -183,10 +183,14 @@ void Cluster::pause_all(Instant until) {
         ledger_.begin_outage(agenda_.now() + std::chrono::microseconds{5 * plan_.heartbeat_us}, until);
 }
 
-// A paused node hears what has waited for it, and a single voter is a quorum.
+// A paused node hears what has waited for it. A single voter is a quorum, and so is a witness's only holder.
 void Cluster::cut_all(Instant until) {
     all_cut_until_ = std::max(all_cut_until_, until);
-    if (plan_.nodes > 1 && !changes_members(plan_) && std::ranges::none_of(replicas_, &Replica::is_paused))
+    const auto may_serve = [](const std::unique_ptr<Replica>& replica) {
+        return replica->is_paused() ||
+               (replica->is_up() && replica->node()->core().holders() == std::vector{replica->id()});
+    };
+    if (plan_.nodes > 1 && !changes_members(plan_) && std::ranges::none_of(replicas_, may_serve))
         ledger_.begin_outage(agenda_.now() + std::chrono::microseconds{5 * plan_.heartbeat_us}, until);
 }
 

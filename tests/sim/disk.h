@@ -67,6 +67,9 @@ class SimulatedDisk final : public node::Disk {
     void crash();                 // of the process
     void wipe() { image_ = {}; }  // after a crash, and without snapshots
     void slow_until(Instant until) { slow_until_ = until; }
+    void set_sync_time(Duration time) {
+        sync_us_min_ = sync_us_max_ = static_cast<std::uint64_t>(to_microseconds(time));
+    }
     void stall() { is_stalled_ = true; }  // no sync ends until repair(), or a crash
     [[nodiscard]] bool is_slow() const { return agenda_.now() < slow_until_; }
     [[nodiscard]] bool is_stalled() const { return is_stalled_; }

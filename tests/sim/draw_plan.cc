@@ -58,6 +58,7 @@ constexpr FaultRange fault_ranges[] = {
     {FaultKind::flip_memory, 5'000, 60'000, 0, 0},
     {FaultKind::cut_all, 3'000, 60'000, 20, 2'000},
     {FaultKind::wipe_witness, 500, 30'000, 5, 2'000},
+    {FaultKind::stop, 500, 15'000, 5, 8'000},
 };
 static_assert(std::size(fault_ranges) == fault_kinds);
 

@@ -95,6 +95,10 @@ void Faults::inflict(const Fault& fault) {
             return cluster_.cut_all(until);
         case FaultKind::wipe_witness:
             return wipe_witness(cluster_, dice, fault.lasts);
+        case FaultKind::stop: {
+            const NodeId node = cluster_.leader() && dice.chance(0.5) ? cluster_.leader() : any_node(dice);
+            return cluster_.replica(node).stop(fault.lasts);
+        }
     }
 }
 

@@ -123,17 +123,6 @@ void leave_a_quorum_alone(Cluster& cluster, bool may_change) {
     });
 }
 
-// A leader may still refuse it when the disks of others have room again: it hears of that with their next
-// answers.
-void wait_for_write(Cluster& cluster, std::string_view what, const std::string& key) {
-    SimulatedClient& asker = *cluster.clients().back();
-    const std::uint64_t before = asker.acknowledged();
-    wait_for(cluster, what, patience_of(cluster.plan()), [&] {
-        if (asker.is_idle() && asker.acknowledged() == before) asker.write_once(key, 1h);
-        return asker.acknowledged() > before;
-    });
-}
-
 // At each voter that runs, since followers and the leader take different paths.
 void wait_for_reads(Cluster& cluster) {
     SimulatedClient& asker = *cluster.clients().back();
@@ -204,6 +193,17 @@ void serve_with_full_disks(Cluster& cluster) {
 }
 
 }  // namespace
+
+// A leader may still refuse it when the disks of others have room again: it hears of that with their next
+// answers.
+void wait_for_write(Cluster& cluster, std::string_view what, const std::string& key) {
+    SimulatedClient& asker = *cluster.clients().back();
+    const std::uint64_t before = asker.acknowledged();
+    wait_for(cluster, what, patience_of(cluster.plan()), [&] {
+        if (asker.is_idle() && asker.acknowledged() == before) asker.write_once(key, 1h);
+        return asker.acknowledged() > before;
+    });
+}
 
 void prove_liveness(Cluster& cluster) {
     cluster.mend();

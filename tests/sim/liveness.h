@@ -4,9 +4,15 @@
 // it does not come to it in time. One thread.
 #pragma once
 
+#include <string>
+#include <string_view>
+
 #include "sim/cluster.h"
 
 namespace kvbus::sim {
+
+// A client writes this key. `what` describes that write in the Violation.
+void wait_for_write(Cluster& cluster, std::string_view what, const std::string& key);
 
 // Mends the cluster, leaves a random quorum alone until it has served, and starts the rest.
 void prove_liveness(Cluster& cluster);

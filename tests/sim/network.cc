@@ -78,6 +78,9 @@ const std::vector<Instant>& Network::send(Instant now, NodeId from, NodeId to, n
         if (sending_until > now + send_queue_max) return arrivals_;
         sent = sending_until = std::max(now, sending_until) + microseconds{bytes * 1'000'000 / bandwidth_};
     }
+    if (link.bytes_per_second > 0)
+        sent = link.sending_until =
+            std::max(sent, link.sending_until) + microseconds{bytes * 1'000'000 / link.bytes_per_second};
     Instant arrival = std::max(sent, link.clogged_until) + distance_ + delay(link.mean_us);
     if (lane == node::Lane::bulk && bulk_us_ > 0) arrival += delay(bulk_us_);
     Instant& last_arrival = link.last_arrival[lane == node::Lane::bulk ? 1 : 0];
@@ -109,6 +112,10 @@ void Network::clog(NodeId from, NodeId to, Instant until) {
 
 void Network::connect(NodeId from, NodeId to) {
     link(from, to).cut_until = link(from, to).clogged_until = {};
+}
+
+void Network::limit(NodeId from, NodeId to, std::uint64_t bytes_per_second) {
+    link(from, to).bytes_per_second = bytes_per_second;
 }
 
 void Network::heal() {

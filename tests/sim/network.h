@@ -31,10 +31,11 @@ class Network {
     [[nodiscard]] bool is_clogged(Instant now, NodeId from, NodeId to) {
         return now < link(from, to).clogged_until;
     }
-    void cut(NodeId from, NodeId to, Instant until);   // what is sent is lost
-    void clog(NodeId from, NodeId to, Instant until);  // what is sent waits
-    void connect(NodeId from, NodeId to);              // ends both
-    void heal();                                       // for good: nothing is lost or late any more
+    void cut(NodeId from, NodeId to, Instant until);                     // what is sent is lost
+    void clog(NodeId from, NodeId to, Instant until);                    // what is sent waits
+    void limit(NodeId from, NodeId to, std::uint64_t bytes_per_second);  // until heal()
+    void connect(NodeId from, NodeId to);                                // ends both
+    void heal();  // for good: nothing is lost or late any more
     [[nodiscard]] Instant last_arrival() const { return last_arrival_; }  // of all that was sent
 
   private:
@@ -43,6 +44,8 @@ class Network {
         std::uint64_t mean_us = 0;
         Instant cut_until{};
         Instant clogged_until{};
+        std::uint64_t bytes_per_second = 0;  // 0: no limit of its own
+        Instant sending_until{};
         std::array<Instant, 2> last_arrival{};  // by lane
     };
     [[nodiscard]] Link& link(NodeId from, NodeId to) {

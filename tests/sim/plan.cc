@@ -20,7 +20,7 @@ constexpr std::array<std::string_view, fault_kinds> fault_names{
     "bridge",         "clog",        "slow_disk",    "sync_error",   "full_disk",    "rot",
     "drop_client",    "strand",      "comeback",     "leave_behind", "crash_holder", "crash_receiver",
     "change_members", "lose_member", "stall_client", "fill_up",      "pause_all",    "second_founding",
-    "old_copies",     "flip_memory", "cut_all",      "wipe_witness"};
+    "old_copies",     "flip_memory", "cut_all",      "wipe_witness", "stop"};
 
 // The fields of a plan by their names in its text, for both directions.
 template <class P, class Visitor>
@@ -50,6 +50,7 @@ void visit_fields(P& plan, Visitor&& visit) {
     visit("turn_us_max", plan.turn_us_max);
     visit("slow_turn_every", plan.slow_turn_every);
     visit("skips_states", plan.skips_states);
+    visit("flood", plan.flood);
     visit("clock_drift_ppm_max", plan.clock_drift_ppm_max);
     visit("deaths_heard", plan.deaths_heard);
     visit("delay_us", plan.delay_us);

@@ -48,8 +48,9 @@ enum class FaultKind : std::uint8_t {
     flip_memory,   // a bit flips in a value in one node's memory
     cut_all,       // no node hears another
     wipe_witness,  // a witness starts again with an empty disk
+    stop,          // a process stops cleanly
 };
-inline constexpr std::size_t fault_kinds = 28;
+inline constexpr std::size_t fault_kinds = 29;
 [[nodiscard]] std::string_view name_of(FaultKind kind);
 
 struct Fault {
@@ -151,6 +152,8 @@ struct Plan {
     // 1: no snapshot fits beside the state. 2: each process is under changing memory pressure. With either,
     // values are defragmented at once, and a slow disk fills the snapshot queue.
     std::uint64_t scarce_memory = 0;
+
+    std::uint64_t flood = 0;  // whether a member must catch up in a flood at the end (promises/promises.h)
 
     // 0: the checker lets a broken rule pass, and stops at the damage that follows (scenario/checker.h).
     std::uint64_t precautions = 1;

@@ -183,7 +183,8 @@ TEST(Plan, EachKindOfFaultHasItsName) {
                                                        {old_copies, "old_copies"},
                                                        {flip_memory, "flip_memory"},
                                                        {cut_all, "cut_all"},
-                                                       {wipe_witness, "wipe_witness"}};
+                                                       {wipe_witness, "wipe_witness"},
+                                                       {stop, "stop"}};
     EXPECT_EQ(std::size(names), fault_kinds);
     for (const auto& [kind, name] : names)
         EXPECT_EQ(name_of(kind), name);

@@ -165,6 +165,10 @@ void Replica::start() {
     plan_turn(environment_.agenda.now());
 }
 
+bool Replica::has_split_alarm() const {
+    return is_up() && std::ranges::count(node_->alarms(clock()), "SPLIT", &Alarm::type) > 0;
+}
+
 void Replica::join() {
     has_joined_ = true;
     start();
@@ -217,6 +221,14 @@ void Replica::kill() {
     turn_due_ = never;
     ++turn_;
     crashes_for_.reset();
+    stops_for_.reset();
+}
+
+void Replica::stop(Duration down) {
+    give([this, down] {
+        stops_for_ = down;
+        node_->begin_to_stop(clock());
+    });
 }
 
 bool Replica::flip_bit_in_value(std::string_view key, std::uint64_t bit) {
@@ -285,8 +297,8 @@ void Replica::repair() {
     crashes_for_.reset();
     crashes_now_ = false;
     disk_.repair();
-    if (flip_) environment_.process_died(id_, Duration{});
     resume();
+    if (flip_ || stops_for_) environment_.process_died(id_, Duration{});
 }
 
 template <class Input>
@@ -340,6 +352,13 @@ void Replica::plan_turn(Instant due) {
     });
 }
 
+bool Replica::take_turn() {
+    if (!is_up() || is_paused()) return false;
+    ++turn_;
+    turn();
+    return is_up();
+}
+
 void Replica::turn() {
     turn_due_ = never;
     if (environment_.agenda.now() < paused_until_) return;
@@ -357,6 +376,8 @@ void Replica::turn() {
         return environment_.agenda.after(Duration{}, [this] { start(); });  // also once the faults are over
     }
     if (node_->is_damaged()) return environment_.process_died(id_, Duration{});
+    // A real process finishes its queued writes after the last turn.
+    if (node_->may_stop() && !disk_.is_busy()) return environment_.process_died(id_, *stops_for_);
     check_flip_is_found();
     if (node_->is_removed()) {
         removed_ = true;

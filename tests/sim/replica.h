@@ -35,6 +35,7 @@ class Replica final : private node::Transport, private node::Replies {
     void start();  // a process on what the disk holds; nothing while one runs, or when the disk is damaged
     void join();   // from now on it may run, though no member yet; a founder has joined
     void kill();
+    void stop(Duration down = {});  // as SIGTERM does
     void crash_in_next_sync(Duration down);
     void pause(Instant until);
     void resume();
@@ -44,12 +45,14 @@ class Replica final : private node::Transport, private node::Replies {
     void peer_frame(std::string frame);
     void client_frame(std::string connection, bool single, std::string frame, const std::string& key = {});
     void peer_lost(NodeId peer);
+    [[nodiscard]] bool take_turn();  // at once; returns whether the process has run, and still does
 
     [[nodiscard]] NodeId id() const { return id_; }
     [[nodiscard]] bool is_up() const { return node_ != nullptr; }
     [[nodiscard]] bool is_paused() const { return environment_.agenda.now() < paused_until_; }
     [[nodiscard]] bool is_upgraded() const { return reads_ == machine::level_newest; }
     [[nodiscard]] bool is_removed() const { return removed_; }
+    [[nodiscard]] bool has_split_alarm() const;
     [[nodiscard]] bool is_damaged() const { return damaged_; }
     [[nodiscard]] bool has_joined() const { return has_joined_; }
     void damage() { damaged_ = true; }  // shows at the next start
@@ -63,6 +66,7 @@ class Replica final : private node::Transport, private node::Replies {
     [[nodiscard]] SimulatedDisk& disk() { return disk_; }
     [[nodiscard]] std::uint64_t lives() const { return lives_; }  // how often a process was started
     [[nodiscard]] Instant clock() const;
+    [[nodiscard]] node::Config config() const;
     // When the node's own clock will have reached `local`.
     [[nodiscard]] Instant when(Instant local) const;
 
@@ -83,7 +87,6 @@ class Replica final : private node::Transport, private node::Replies {
     [[nodiscard]] Duration time_of_a_turn();
     void plan_turn(Instant due);
     void plan_deadline();
-    [[nodiscard]] node::Config config() const;
 
     NodeId id_;
     Environment environment_;
@@ -108,7 +111,8 @@ class Replica final : private node::Transport, private node::Replies {
     bool has_joined_;
     bool removed_ = false;                 // for good
     std::optional<Duration> crashes_for_;  // in the next sync
-    bool crashes_now_ = false;             // in the one under way
+    std::optional<Duration> stops_for_;
+    bool crashes_now_ = false;  // in the one under way
     std::uint64_t writes_without_room_ = 0;
     Instant paused_until_{};
     std::vector<std::function<void()>> waiting_;  // for the end of the pause

@@ -6,6 +6,8 @@
 
 #include "sim/liveness.h"
 #include "sim/perform.h"
+#include "sim/promises/promises.h"
+#include "sim/promises/rollback.h"
 
 namespace kvbus::sim {
 
@@ -40,8 +42,12 @@ void World::run() {
         prove_quorum_after_changes(cluster_);
         prove_agreement(cluster_);
     }
+    audit_second_copy_and_loss(cluster_);
+    audit_clean_stops(cluster_);
+    audit_catch_up_in_flood(cluster_);
     cluster_.ledger().check(cluster_.checker().committed());
     cluster_.ledger().check_linearizability();
+    audit_rollback(cluster_.plan());
 }
 
 Figures World::figures() const {

@@ -332,13 +332,37 @@ constexpr std::array mutants_in_order = std::to_array<MutantInfo>({
     {Mutant::blank_witness_takes_delayed_record, "blank-witness-takes-delayed-record",
      "A blank witness stores a record that was meant for its lost disk.",
      "A blank witness stores only a record that names its incarnation. Rule 15 of raft/witness.h"},
+    {Mutant::witness_acknowledges_other_record, "witness-acknowledges-other-record",
+     "A witness acknowledges a record because its own has the same term and serial number.",
+     "A witness acknowledges only the record that it holds. Rule 16 of raft/witness.h"},
+    {Mutant::witness_serves_any_history, "witness-serves-any-history",
+     "A witness stores the record of members that have started from empty disks or old copies.",
+     "A witness stores no record of another history. Rule 17 of raft/witness.h"},
+    {Mutant::witness_lets_floor_sink, "witness-lets-floor-sink",
+     "A witness forgets its floor for a leader that lacks committed entries.",
+     "A floor that was committed never sinks. Rule 18 of raft/witness.h"},
+    {Mutant::witness_not_released_at_stop, "witness-not-released-at-stop",
+     "After a clean stop, the cluster waits for the member that has stopped last.",
+     "A leader releases the witness when its holders can commit no more. Rule 19 of raft/witness.h"},
+    {Mutant::witness_asked_before_members, "witness-asked-before-members",
+     "A candidate that is being added or removed gets the witness's vote before any member knows its term.",
+     "Such a candidate asks a witness last. Rule 20 of raft/witness.h"},
+    {Mutant::busy_link_counts_as_silence, "busy-link-counts-as-silence",
+     "A witness stands in for a member whose heartbeats wait behind large entries.",
+     "A witness stands in for a failure, never for a load. See raft/failure_detector.h"},
+    {Mutant::slow_disk_counts_as_failed, "slow-disk-counts-as-failed",
+     "A witness stands in for a member whose syncs take a few heartbeat intervals.",
+     "A member that answers and advances sets the pace. See raft/health.h"},
+    {Mutant::writers_ignore_catch_up, "writers-ignore-catch-up",
+     "Writers take so much of the link that a member never catches up.",
+     "Writers leave a member enough of the link to finish. See node/replication/catch_up_pace.h"},
 });
 
 constexpr bool lists_all_mutants() {
     for (std::size_t i = 0; i < mutants_in_order.size(); ++i) {
         if (mutants_in_order[i].mutant != static_cast<Mutant>(i + 1)) return false;
     }
-    return mutants_in_order.back().mutant == Mutant::blank_witness_takes_delayed_record;
+    return mutants_in_order.back().mutant == Mutant::writers_ignore_catch_up;
 }
 static_assert(lists_all_mutants());
 

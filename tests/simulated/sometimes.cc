@@ -67,7 +67,7 @@ constexpr std::array states_in_order = std::to_array<SometimesInfo>({
 
     {Sometimes::lost_ack_behind_the_window, "lost-ack-behind-the-window"},
     {Sometimes::fetch_started, "fetch-started"},
-    {Sometimes::fetch_across_leaders, "fetch-across-leaders"},
+    {Sometimes::fetch_beside_entries_in_flight, "fetch-beside-entries-in-flight"},
     {Sometimes::fetch_answer_not_needed, "fetch-answer-not-needed"},
     {Sometimes::fetch_answer_too_late, "fetch-answer-too-late"},
     {Sometimes::fetch_overtaken_by_compaction, "fetch-overtaken-by-compaction"},
@@ -169,6 +169,11 @@ constexpr std::array states_in_order = std::to_array<SometimesInfo>({
     {Sometimes::snapshot_installed_without_state, "snapshot-installed-without-state"},
     {Sometimes::log_waits_for_snapshot_queue, "log-waits-for-snapshot-queue"},
     {Sometimes::snapshot_yields_to_memory, "snapshot-yields-to-memory"},
+    {Sometimes::writes_wait_for_catch_up, "writes-wait-for-catch-up"},
+    {Sometimes::log_kept_for_reader, "log-kept-for-reader"},
+    {Sometimes::leader_suspects_own_link, "leader-suspects-own-link"},
+    {Sometimes::witness_released_without_quorum, "witness-released-without-quorum"},
+    {Sometimes::witness_asked_last, "witness-asked-last"},
 });
 
 constexpr bool lists_all_states() {

@@ -282,9 +282,11 @@ Finish move_leader(const Globals& globals, const MemberFlags& flags) {
     if (!member.ok()) return fail(member.error());
     const auto after = client::change_roster(client, {.kind = MemberChangeKind::lead, .member = *member});
     if (!after.ok()) return fail(after.error());
+    // The cluster chooses a member with data in place of a witness.
+    const NodeId successor = after->is_witness(*member) ? after->header.leader : *member;
     return done(globals,
                 "Leadership transferred from " + hex_number(before->header.leader.value) + " to " +
-                    hex_number(member->value),
+                    hex_number(successor.value),
                 *after);
 }
 

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "wire/node_status.h"
+
 namespace kvbus::etcd {
 namespace {
 
@@ -51,7 +53,8 @@ std::vector<Check> readiness_checks(const HealthState& state) {
             linearizable_read(state),
             {"non_learner", state.is_learner ? "this member is a learner" : "", state.is_ready_as_learner},
             {"cluster", is_split ? "ALARM SPLIT; see the log of this member" : "", !is_split},
-            {"migration", state.is_migrating ? migrating : "", !state.is_migrating}};
+            {"migration", state.is_migrating ? migrating : "", !state.is_migrating},
+            {"witness", state.is_stood_in_for ? wire::stood_in_reason : "", !state.has_witness}};
 }
 
 // `subpath` is empty, or names one check: "/non_learner".

@@ -21,6 +21,8 @@ struct HealthState {
     bool is_learner = false;
     bool is_witness = false;  // It has nothing to read, and is healthy if it can vote.
     bool is_blank_witness = false;
+    bool is_stood_in_for = false;  // The cluster could not lose its leader now.
+    bool has_witness = false;
     bool is_migrating = false;  // The client ports are closed.
     // A learner serves everything, so beside a plain kvd only /readyz/non_learner asks for a voter.
     bool is_ready_as_learner = true;

@@ -18,7 +18,11 @@ void ReadProbe::read(const std::shared_ptr<OnRead>& done) {
 void ReadProbe::send() {
     KV_CHECK(in_flight_.empty());
     in_flight_ = std::exchange(queued_, {});
-    const auto done = tasks_.on_loop([this](const auto& result) { finish(result.ok()); });
+    const auto done = tasks_.on_loop([this](const auto& result) {
+        // A separate gateway may have read at another node, and must not wait for its own if that is down.
+        if (!result.ok() || cluster_.own_status() == nullptr) return finish(result.ok());
+        cluster_.refresh_own_status([this] { finish(true); });
+    });
     if (has_users_) return client::auth_async(client_, {.serializable = is_serializable_}, done);
     client_.get_async("health", {.serializable = is_serializable_, .count_only = true}, done);
 }

@@ -149,7 +149,7 @@ class RunningNode final : public bus::Handler {
         if (api_) api_->turn(now);
         if (now >= next_memory_check_) follow_memory_limit(now);
         if (archive_ != nullptr) archive_->warn_of_lag(now);
-        if (node_.may_stop(now)) bus_.stop();
+        if (node_.may_stop()) bus_.stop();
     }
     [[nodiscard]] Instant deadline() const override {
         return std::min({node_.deadline(), supervision_.deadline(), next_memory_check_, next_host_turn_,
@@ -220,13 +220,14 @@ class RunningNode final : public bus::Handler {
         node.add_process_figures = [this, add_usual = node.add_process_figures](wire::NodeStatus& status) {
             add_usual(status);
             if (config_.export_warning) status.export_warning = config_.export_warning();
+        };
+        node.certificate = [this] {
             const etcd::CertificateExpiry expiry =
                 std::min(api_ ? api_->server().certificate_expiry() : etcd::CertificateExpiry{},
                          config_.peer_certificate_expiry ? config_.peer_certificate_expiry()
                                                          : etcd::CertificateExpiry{});
-            status.certificate_file = expiry.file;
-            status.certificate_expiry_s = static_cast<std::uint64_t>(expiry.expires.count());
-            status.certificate_expires_soon = expiry.is_soon() ? 1 : 0;
+            return wire::CertificateStatus{expiry.file, static_cast<std::uint64_t>(expiry.expires.count()),
+                                           expiry.is_soon() ? 1U : 0U};
         };
         return node;
     }

@@ -5,12 +5,21 @@
 #include "base/check.h"
 #include "base/invalid_input.h"
 #include "raft/membership.h"
+#include "storage/data_dir.h"
 #include "storage/restore.h"
 
 namespace kvbus::kvd {
 namespace {
 
 constexpr std::size_t founders_with_witness_min = 3;
+
+// A directory that cannot be read is reported when it is opened.
+bool has_started_before(const std::filesystem::path& data_dir) {
+    std::error_code unknown;
+    if (!std::filesystem::exists(data_dir, unknown) || storage::is_restored(data_dir)) return false;
+    const Result<bool> is_unused = storage::is_unused(data_dir);
+    return is_unused.ok() && !*is_unused;
+}
 
 }  // namespace
 
@@ -21,11 +30,13 @@ Result<std::string> founding_witness_in(const Flags& flags, const Config& config
     // kvbus-etcd names this member alone after a forced recovery, or if the settings of the first start are
     // gone.
     if (flags.form == MemberForm::kvbus_etcd && config.members.size() == 1) return std::string();
-    if (std::ranges::count(config.members, name, &Member::name) == 0)
+    const bool is_listed = std::ranges::count(config.members, name, &Member::name) > 0;
+    if (is_listed && config.members.size() >= founders_with_witness_min) return name;
+    // The witness may have been replaced or removed since, and the directory knows the members.
+    if (has_started_before(config.data_dir)) return std::string();
+    if (!is_listed)
         return invalid_input("--initial-witness: '" + name + "' is not a name in --initial-cluster");
-    if (config.members.size() < founders_with_witness_min)
-        return invalid_input("--initial-witness: a witness needs two other members in --initial-cluster");
-    return name;
+    return invalid_input("--initial-witness: a witness needs two other members in --initial-cluster");
 }
 
 Result<void> check_witness(Config& config) {

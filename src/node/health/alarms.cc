@@ -31,6 +31,8 @@ void Alarms::measure(Instant now, const Disk::Usage& disk, std::uint64_t memory)
     disk_free_ = disk_free;
     free_files_ = disk.free_files;
     memory_ = memory;
+    // A witness has reserved all that it will write, and refuses nothing. doctor reports its disk.
+    if (is_witness_) return;
     if (disk_free < limits_.disk_free_min) {
         if (!is_raised(AlarmType::no_space)) raise(now, AlarmType::no_space, lack_of_space());
     } else if (is_raised(AlarmType::no_space) &&

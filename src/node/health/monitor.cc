@@ -26,6 +26,11 @@ constexpr std::string_view advice_beside_witness =
     "A witness with an empty data directory, as at the first start, votes only after all other members have "
     "run together. ";
 
+constexpr std::string_view advice_for_witness_of_other_history =
+    "Check that the members' volumes are mounted. To go on with the data that they have now, stop the "
+    "witness, "
+    "empty its data directory, and start it again (RECOVERY.md, A cluster that was founded twice)";
+
 std::string_view advice_in_outage(bool disk_is_empty, bool is_under_kvbus_etcd) {
     if (disk_is_empty && is_under_kvbus_etcd)
         return "Its data directory is new. If it was a member before, run 'etcdctl member remove' and "
@@ -162,6 +167,21 @@ void HealthMonitor::on_other_founding(Instant now, const wire::PeerFrame& frame)
     }
 }
 
+std::string HealthMonitor::describe_split(const std::string& others) const {
+    if (config_.raft.is_witness)
+        return "the cluster was founded twice, or started from old copies: the witness " + config_.name +
+               " has served another history than that of " + others + ". " +
+               std::string(advice_for_witness_of_other_history);
+    const auto is_foreign = [&](NodeId member) { return other_foundings_.contains(member); };
+    const bool is_only_witness = std::ranges::any_of(replica_.core.membership().witnesses, is_foreign) &&
+                                 std::ranges::none_of(members_.voters_with_data(), is_foreign);
+    if (!is_only_witness) return describe_second_founding(config_.name, others, replica_.machine);
+    return "the cluster was founded twice, or started from old copies: the witness " + others +
+           " has served writes that member " + config_.name + " (" +
+           std::to_string(replica_.machine.key_count()) + " keys) lacks, so this member serves nothing. " +
+           std::string(advice_for_witness_of_other_history);
+}
+
 // A majority stops too: it is usually the side that lost its data, and every further write would be lost.
 bool HealthMonitor::check_other_foundings(Instant now) {
     if (!other_foundings_.take_changed(now)) return false;
@@ -169,8 +189,7 @@ bool HealthMonitor::check_other_foundings(Instant now) {
     if (others.empty()) {
         alarms_.clear(AlarmType::split);
     } else {
-        alarms_.raise(now, AlarmType::split,
-                      describe_second_founding(config_.name, others, replica_.machine));
+        alarms_.raise(now, AlarmType::split, describe_split(others));
     }
     alarms_.set_founded_twice(!others.empty());
     replica_.core.abstain(now, !alarms_.is_trusted());
@@ -217,7 +236,7 @@ void HealthMonitor::log_outage(Instant now, bool disk_is_empty, bool is_old_copy
                              : std::string(advice_in_outage(disk_is_empty, follows_etcd(config_.form)));
     if (config_.raft.is_witness && disk_is_empty) {
         advice = advice_for_blank_witness;
-    } else if (!replica_.core.membership().witnesses.empty()) {
+    } else if (!config_.raft.is_witness && !replica_.core.membership().witnesses.empty()) {
         advice = std::string(advice_beside_witness) + advice;
     }
     if (alarms_.is_raised(AlarmType::witness)) advice = "WITNESS: " + alarms_.message(AlarmType::witness);

@@ -21,10 +21,8 @@ class HealthMonitor {
     HealthMonitor(const Config& config, Replica& replica, Disk& disk, Peers& peers, const Members& members,
                   Alarms& alarms, const std::optional<std::string>& corrupt, Instant now);
 
-    void heard(Instant now, NodeId from) {
-        outage_.heard(now, from);
-        other_foundings_.forget(from);
-    }
+    void heard(Instant now, NodeId from) { outage_.heard(now, from); }
+    void on_same_history(NodeId peer) { other_foundings_.forget(peer); }
     void on_peer_lost(NodeId peer) { other_foundings_.forget(peer); }
     void on_other_founding(Instant now, const wire::PeerFrame& frame);
     [[nodiscard]] Instant last_heard(NodeId from) const { return outage_.last_heard(from); }
@@ -47,6 +45,8 @@ class HealthMonitor {
     [[nodiscard]] std::optional<Error> refusal_alone(Instant now) const;
 
   private:
+    [[nodiscard]] std::string describe_split(const std::string& others) const;
+
     const Config& config_;
     Replica& replica_;
     Disk& disk_;

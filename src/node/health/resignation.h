@@ -1,4 +1,4 @@
-// Transfers leadership when the process is stopping, or when its disk is slow. Owned by the loop thread.
+// Transfers leadership when the leader's disk is slow. Owned by the loop thread.
 #pragma once
 
 #include "node/health/succession.h"
@@ -34,20 +34,12 @@ class Resignation {
 
     void turn(Instant now);
 
-    void begin_to_stop(Instant now);
-    // True once another member leads, or waiting for one is pointless.
-    [[nodiscard]] bool may_stop(Instant now) const;
-    [[nodiscard]] Instant deadline() const { return stop_at_; }
-
   private:
-    [[nodiscard]] bool hand_over(Instant now, Succession& succession, std::string_view why);
-
     const Config& config_;
     Replica& replica_;
     const Members& members_;
     DiskLag lag_{4 * config_.raft.heartbeat_interval, 6 * config_.raft.election_timeout_min};
-    Succession for_slow_disk_{config_.raft.election_timeout_min};
-    Instant stop_at_ = never;
+    Succession succession_{config_.raft.election_timeout_min};
 };
 
 }  // namespace kvbus::node

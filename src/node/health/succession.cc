@@ -16,18 +16,22 @@ bool can_take_over(const raft::FollowerStatus& follower, const raft::Status& sta
            follower.match + lag_max >= status.last && raft::may_lead(membership, follower.id);
 }
 
-std::optional<NodeId> Succession::next(Instant now, const raft::Status& status,
-                                       const raft::Membership& membership) {
-    if (now < next_try_) return std::nullopt;
+std::optional<NodeId> best_successor(const raft::Status& status, const raft::Membership& membership) {
     const raft::FollowerStatus* best = nullptr;
     for (const raft::FollowerStatus& follower : status.followers) {
         if (can_take_over(follower, status, membership) && (best == nullptr || follower.match > best->match))
             best = &follower;
     }
-    if (best == nullptr) return std::nullopt;
+    return best == nullptr ? std::nullopt : std::optional(best->id);
+}
+
+std::optional<NodeId> Succession::next(Instant now, const raft::Status& status,
+                                       const raft::Membership& membership) {
+    const std::optional<NodeId> best = now < next_try_ ? std::nullopt : best_successor(status, membership);
+    if (!best) return std::nullopt;
     until_ = now + attempt_;
     next_try_ = until_ + attempts_paused * attempt_;
-    return best->id;
+    return best;
 }
 
 }  // namespace kvbus::node

@@ -13,6 +13,10 @@ namespace kvbus::node {
 [[nodiscard]] bool can_take_over(const raft::FollowerStatus& follower, const raft::Status& status,
                                  const raft::Membership& membership);
 
+// Returns the follower with the longest log among those that can take over.
+[[nodiscard]] std::optional<NodeId> best_successor(const raft::Status& status,
+                                                   const raft::Membership& membership);
+
 class Succession {
   public:
     // `attempt` is the time that one transfer may take.

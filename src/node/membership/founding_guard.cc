@@ -8,6 +8,7 @@
 #include "machine/mix.h"
 #include "node/health/foreign_peers.h"
 #include "node/membership/member_plan.h"
+#include "raft/membership.h"
 
 namespace kvbus::node {
 namespace {
@@ -31,6 +32,14 @@ bool differs_in_committed_epoch(std::span<const wire::Epoch> own, Index commit, 
     other.newest = other.newest_committed;
     const std::optional<Index> difference = first_difference(own, other);
     return difference && std::min(commit, other.commit) >= *difference;
+}
+
+// Finds a history whose own writes are so few that they end before an epoch of this one.
+bool ends_beside_epoch(std::span<const wire::Epoch> own, Index commit, const wire::LogIdentity& other) {
+    return other.commit_term > Term{} && std::ranges::any_of(own, [&](const wire::Epoch& epoch) {
+               return epoch.index <= commit && other.commit > epoch.preceding.index &&
+                      other.commit_term <= epoch.preceding.term;
+           });
 }
 
 // A follower that lacks an epoch sends only these, and must be heard so that it can catch up.
@@ -98,41 +107,103 @@ bool FoundingGuard::allows_proposals() const {
     return config_.founding_id == 0 || epoch_term_ == replica_.role.term;
 }
 
-std::optional<wire::LogIdentity> FoundingGuard::identity_for(NodeId receiver) const {
-    if (config_.founding_id == 0 || config_.raft.is_witness) return std::nullopt;
-    const Index commit = replica_.core.commit();
-    if (epochs().empty()) return wire::LogIdentity{.commit = commit};
-    const auto proof = proofs_.find(receiver);
-    const auto uncommitted = std::ranges::upper_bound(epochs_, commit, {}, &wire::Epoch::index);
-    const bool has_both = uncommitted != epochs_.begin() && uncommitted != epochs_.end();
-    return wire::LogIdentity{.founding = epochs_.front(),
-                             .commit = commit,
-                             .newest = epochs_.back(),
-                             .commit_term = replica_.core.term_of(commit).value_or(Term{}),
-                             .contradicted_at = proof == proofs_.end() ? Index{} : proof->second.peer_commit,
-                             .newest_committed = has_both ? *std::prev(uncommitted) : wire::Epoch{}};
+// A floor of an earlier term than its record may be the end of an uncommitted log. The epochs of a record are
+// those up to the leader's commit index, so none is missing below a floor of its own term.
+raft::EntryId FoundingGuard::committed() const {
+    const raft::Core& core = replica_.core;
+    if (!config_.raft.is_witness) return {core.term_of(core.commit()).value_or(Term{}), core.commit()};
+    const std::optional<raft::WitnessRecord>& record = core.witness_record();
+    if (!record || epochs().empty()) return {};
+    return record->floor.term == record->term ? record->floor : raft::EntryId{Term{}, epochs_.back().index};
 }
 
-// Finds a history whose own writes are so few that they end before the epoch of this one.
-bool FoundingGuard::ends_beside_epoch(const wire::LogIdentity& other) const {
-    return other.commit_term > Term{} && std::ranges::any_of(epochs_, [&](const wire::Epoch& epoch) {
-               return epoch.index <= replica_.core.commit() && other.commit > epoch.preceding.index &&
-                      other.commit_term <= epoch.preceding.term;
-           });
+wire::LogIdentity FoundingGuard::identity() const {
+    const auto [commit_term, commit] = committed();
+    if (epochs().empty()) return {.commit = commit};
+    const auto uncommitted = std::ranges::upper_bound(epochs_, commit, {}, &wire::Epoch::index);
+    const bool has_both = uncommitted != epochs_.begin() && uncommitted != epochs_.end();
+    return {.founding = epochs_.front(),
+            .commit = commit,
+            .newest = epochs_.back(),
+            .commit_term = commit_term,
+            .newest_committed = has_both ? *std::prev(uncommitted) : wire::Epoch{}};
+}
+
+std::optional<wire::LogIdentity> FoundingGuard::identity_for(NodeId receiver,
+                                                             const wire::PeerBody& body) const {
+    if (config_.founding_id == 0) return std::nullopt;
+    // Members drop a vote or an acknowledgement of a witness if it names fewer epochs than they have.
+    if (config_.raft.is_witness && !std::holds_alternative<wire::Greeting>(body)) return std::nullopt;
+    wire::LogIdentity own = identity();
+    if (const auto proof = proofs_.find(receiver); proof != proofs_.end() && own.founding.id != 0)
+        own.contradicted_at = proof->second.peer_commit;
+    return own;
 }
 
 FoundingGuard::Verdict FoundingGuard::judge(Instant now, const wire::PeerFrame& frame) {
-    const std::optional<wire::LogIdentity>& other = frame.header.log;
-    if (config_.founding_id == 0 || config_.raft.is_witness || !other ||
-        mutated(Mutant::foundings_not_compared))
+    if (config_.founding_id == 0 || !frame.header.log || mutated(Mutant::foundings_not_compared))
         return Verdict::accept;
-    const Index commit = replica_.core.commit();
+    if (!config_.raft.is_witness)
+        return is_witness_of_lost_cluster(frame.header) ? Verdict::foreign : compare_logs(now, frame);
+    if (mutated(Mutant::witness_serves_any_history)) return Verdict::accept;
+
+    const Verdict verdict = compare_logs(now, frame);
+    const auto* message = std::get_if<raft::Message>(&frame.body);
+    if (verdict == Verdict::foreign || message == nullptr) return verdict;
+    // The floor decides on a vote, and the reply tells a candidate that lags whom the cluster waits for.
+    if (std::holds_alternative<raft::VoteRequest>(message->body)) return Verdict::accept;
+    const auto* request = std::get_if<raft::WitnessRequest>(&message->body);
+    return request == nullptr || continues_history(request->record, *frame.header.log) ? verdict
+                                                                                       : Verdict::drop;
+}
+
+// One empty member is a lost disk, which a leader can refill. If all are empty, only the witness knows that
+// the cluster has had data. They elect nobody (lost_entries.h), so no epoch of their own will ever prove
+// that.
+bool FoundingGuard::is_witness_of_lost_cluster(const wire::PeerHeader& header) {
+    has_heard_leader_ = has_heard_leader_ || replica_.role.leader;
+    if (replica_.core.last() || has_heard_leader_) return false;
+    const raft::Membership& membership = replica_.core.membership();
+    const bool is_empty = header.log->founding.id == 0;
+    if (raft::may_lead(membership, header.from) && is_empty) empty_peers_.insert(header.from);
+    if (!is_empty) empty_peers_.erase(header.from);
+    if (is_empty || !raft::is_witness(membership, header.from)) return false;
+    return std::ranges::all_of(membership.voters, [&](NodeId voter) {
+        return voter == config_.self || voter == header.from || empty_peers_.contains(voter);
+    });
+}
+
+// A frame names only the newest epoch of its sender, which may lie beyond all that the witness knows. So the
+// witness judges its own history by the epochs of the record, as that leader will.
+bool FoundingGuard::continues_history(const raft::WitnessRecord& record,
+                                      const wire::LogIdentity& leader) const {
+    const std::optional<raft::Membership> members = raft::decode_membership(record.brief.members.view());
+    const std::vector<wire::Epoch> offered = members ? wire::epochs_of(*members) : std::vector<wire::Epoch>{};
+    if (offered.empty() || epochs().empty()) return true;  // Leaders before 0.29 send no epochs.
+    const wire::LogIdentity own = identity();
+    if (ends_beside_epoch(offered, offered.back().index, own)) return false;
+    if (leader.newest == own.newest) return true;  // A new leader may not know yet that it is committed.
+    const std::optional<Index> difference = first_difference(offered, own);
+    return !difference || *difference > own.commit;
+}
+
+// A no-op hides the writes before it from ends_beside_epoch(), until the epoch behind it commits.
+bool FoundingGuard::differs_at_commit_of(const wire::LogIdentity& other) const {
+    if (other.commit > replica_.core.commit() || other.commit_term == Term{}) return false;
+    const bool shares_founding = !epochs().empty() && other.founding == epochs_.front();
+    return shares_founding &&
+           replica_.core.term_of(other.commit).value_or(other.commit_term) != other.commit_term;
+}
+
+FoundingGuard::Verdict FoundingGuard::compare_logs(Instant now, const wire::PeerFrame& frame) {
+    const std::optional<wire::LogIdentity>& other = frame.header.log;
+    const Index commit = config_.raft.is_witness ? committed().index : replica_.core.commit();
     const std::optional<Index> known_difference = first_difference(epochs(), *other);
     bool is_proven = known_difference && std::min(commit, other->commit) >= *known_difference;
     if (mutated(Mutant::uncommitted_founding_counts) && known_difference)
         is_proven = !epochs_.empty() && other->founding.id != 0;
     if (is_proven || differs_in_committed_epoch(epochs_, commit, *other) ||
-        (known_difference && ends_beside_epoch(*other))) {
+        (known_difference && (ends_beside_epoch(epochs_, commit, *other) || differs_at_commit_of(*other)))) {
         sometimes(Sometimes::frame_of_another_founding);
         proofs_[frame.header.from] = {other->commit, now + ForeignPeers::remembered_for};
         return Verdict::foreign;

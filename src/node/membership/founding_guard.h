@@ -3,11 +3,14 @@
 //
 // Invariant: a leader proposes no write before it has committed an epoch of its own. Histories part only at
 // an election, so two that both have new writes differ in their epochs. An epoch that may still be replaced
-// has no write behind it, so nodes of one history never judge each other foreign. A witness has no log, and
-// takes no part.
+// has no write behind it, so nodes of one history never judge each other foreign.
+//
+// A witness has no log. It goes by the committed epochs and the floor of its record, and keeps that evidence
+// from a leader of another history (rule 17 of raft/witness.h).
 #pragma once
 
 #include <map>
+#include <set>
 
 #include "node/node.h"
 #include "node/replica.h"
@@ -25,7 +28,8 @@ class FoundingGuard {
     void on_peer_lost(NodeId peer) { proofs_.erase(peer); }
     [[nodiscard]] bool allows_proposals() const;
 
-    [[nodiscard]] std::optional<wire::LogIdentity> identity_for(NodeId receiver) const;
+    [[nodiscard]] std::optional<wire::LogIdentity> identity_for(NodeId receiver,
+                                                                const wire::PeerBody& body) const;
 
     enum class Verdict : std::uint8_t {
         accept,
@@ -44,7 +48,13 @@ class FoundingGuard {
 
     [[nodiscard]] const std::vector<wire::Epoch>& epochs() const;
     [[nodiscard]] raft::EntryId last_before_no_ops() const;
-    [[nodiscard]] bool ends_beside_epoch(const wire::LogIdentity& other) const;
+    [[nodiscard]] raft::EntryId committed() const;  // Its term is zero if unknown.
+    [[nodiscard]] wire::LogIdentity identity() const;
+    [[nodiscard]] Verdict compare_logs(Instant now, const wire::PeerFrame& frame);
+    [[nodiscard]] bool differs_at_commit_of(const wire::LogIdentity& other) const;
+    [[nodiscard]] bool is_witness_of_lost_cluster(const wire::PeerHeader& header);
+    [[nodiscard]] bool continues_history(const raft::WitnessRecord& record,
+                                         const wire::LogIdentity& leader) const;
     [[nodiscard]] bool matches_entry_from(Index first, const raft::Message& message) const;
 
     const Config& config_;
@@ -53,6 +63,8 @@ class FoundingGuard {
     raft::EntryId last_no_op_;
     Term epoch_term_;                 // This node has committed its epoch as the leader of that term.
     std::map<NodeId, Proof> proofs_;  // It lists the peers whose last frame proved them foreign.
+    std::set<NodeId> empty_peers_;    // Their last frames named no founding, while this node had none either.
+    bool has_heard_leader_ = false;   // Then the members were not all empty.
     mutable Blob directory_;          // epochs_ caches the decoded form of these bytes.
     mutable std::vector<wire::Epoch> epochs_;
 };

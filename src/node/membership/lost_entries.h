@@ -27,11 +27,17 @@ class LostEntries {
         }
     }
 
+    // Unlike the other evidence, this ends when an operator empties the witness to found the cluster anew.
+    void observe_witness(const wire::PeerFrame& frame) {
+        if (frame.header.log) committed_at_witness_ = frame.header.log->commit;
+    }
+
     [[nodiscard]] bool has_lost_all() const { return was_member_ && newcomer_.has_nothing(); }
     [[nodiscard]] bool is_old_copy() const { return core_.last() < acknowledged_; }
 
     [[nodiscard]] bool must_ignore(const raft::Message& message) const {
-        const Index committed = newcomer_.has_nothing() ? committed_elsewhere_ : acknowledged_;
+        const Index committed =
+            newcomer_.has_nothing() ? std::max(committed_elsewhere_, committed_at_witness_) : acknowledged_;
         if (core_.last() >= committed) return false;
         if (const auto* request = std::get_if<raft::VoteRequest>(&message.body))
             return request->last.index < committed;
@@ -43,6 +49,7 @@ class LostEntries {
     const raft::Core& core_;
     const Newcomer& newcomer_;
     Index committed_elsewhere_;
+    Index committed_at_witness_;
     Index acknowledged_;
     bool was_member_ = false;
 };

@@ -7,7 +7,9 @@
 #include "base/mutant.h"
 #include "base/sometimes.h"
 #include "machine/permissions.h"
+#include "node/health/succession.h"
 #include "node/membership/member_plan.h"
+#include "raft/membership.h"
 
 namespace kvbus::node {
 namespace {
@@ -16,16 +18,16 @@ constexpr std::size_t pending_max = 64;
 constexpr Duration try_again_after = std::chrono::milliseconds{100};
 constexpr Duration ask_leader_again_after = std::chrono::seconds{1};  // The frame may be lost.
 
-StandingOf standing_by(const raft::Status& status, const CatchUp& catch_up, const Members& members,
+StandingOf standing_by(const raft::Status& status, const Followers& followers, const Members& members,
                        NodeId self) {
-    return [&status, &catch_up, &members, self](NodeId node) -> Standing {
+    return [&status, &followers, &members, self](NodeId node) -> Standing {
         if (node == self) return {true, true, !status.durable};
         const auto follower = std::ranges::find(status.followers, node, &raft::FollowerStatus::id);
         if (follower == status.followers.end()) return {};
         if (members.is_witness(node))
             return {follower->heard_lately, follower->heard_lately && follower->has_latest_record,
                     !follower->has_latest_record};
-        bool keeps_up = catch_up.keeps_up(node);
+        bool keeps_up = followers.may_get_vote(*follower);
         if (mutated(Mutant::vote_without_the_data)) keeps_up = true;
         return {follower->heard_lately, follower->heard_lately && keeps_up, !follower->match};
     };
@@ -37,7 +39,18 @@ void MemberChanges::serve(const Asker& asker, Instant deadline, const MemberChan
                           const wire::MemberRules& rules) {
     if (pending_.size() >= pending_max)
         return answers_.error(asker, Code::overloaded, "too many changes of members wait; try again later");
-    pending_.push_back({asker, deadline, change, rules, next_id_++});
+    Pending& pending = pending_.emplace_back(Pending{asker, deadline, change, rules, next_id_++});
+    // The member that was asked decides, since it waits for the chosen member to lead.
+    if (change.kind == MemberChangeKind::lead && !asker.forwarded_by &&
+        membership_.members().is_witness(change.member))
+        pending.change.member = successor_in_place_of(change.member);
+}
+
+// Tools that drain the leader's machine name any other voter. Without a better one, the witness is refused.
+NodeId MemberChanges::successor_in_place_of(NodeId witness) const {
+    const raft::Membership& members = replica_.core.membership();
+    if (replica_.leads()) return best_successor(replica_.core.status(), members).value_or(witness);
+    return raft::may_lead(members, config_.self) ? config_.self : witness;
 }
 
 // The sender repeats the change until it has a reply, so a full queue may drop it.
@@ -68,7 +81,6 @@ void MemberChanges::on_change_reply(Instant now, const wire::ChangeReply& reply)
 }
 
 void MemberChanges::leader_changed() {
-    catch_up_.reset();
     for (Pending& pending : pending_) {
         pending.stage = Stage::here;
         pending.next_try = {};
@@ -153,7 +165,9 @@ Result<void> MemberChanges::reconfigure(Instant now, Pending& pending) {
     }
     const raft::Status status = replica_.core.status();
     auto wanted = plan(replica_.core.membership(), pending.change,
-                       standing_by(status, catch_up_, membership_.members(), config_.self), pending.rules);
+                       standing_by(status, followers_, membership_.members(), config_.self), pending.rules);
+    if (!wanted.ok() && wanted.error().code == Code::not_caught_up)
+        followers_.note_promotion_wanted(now, change.successor ? change.successor : change.member);
     if (!wanted.ok()) return wanted.error();
     pending.index = status.commit;
     if (*wanted) {
@@ -169,12 +183,10 @@ Result<void> MemberChanges::reconfigure(Instant now, Pending& pending) {
 }
 
 void MemberChanges::promote_learners(Instant now) {
-    if (replica_.core.membership().learners.empty()) return;
-    const raft::Status status = replica_.core.status();
-    catch_up_.update(now, replica_.core, status);
     if (!membership_.members().has_automatic_learner() || !replica_.core.may_reconfigure().ok()) return;
+    const raft::Status status = replica_.core.status();
     auto wanted = with_ready_learners(replica_.core.membership(),
-                                      standing_by(status, catch_up_, membership_.members(), config_.self));
+                                      standing_by(status, followers_, membership_.members(), config_.self));
     if (!wanted) return;
     sometimes(Sometimes::learner_promoted_by_itself);
     (void)replica_.core.reconfigure(now, std::move(*wanted));

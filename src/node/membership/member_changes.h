@@ -7,20 +7,22 @@
 
 #include "node/answers.h"
 #include "node/auth/audit.h"
-#include "node/membership/catch_up.h"
 #include "node/membership/membership.h"
 #include "node/preferred_leader.h"
+#include "node/replication/followers.h"
 
 namespace kvbus::node {
 
 class MemberChanges {
   public:
     MemberChanges(const Config& config, Replica& replica, const Membership& membership,
-                  PreferredLeader& preferred_leader, Peers& peers, Answers& answers, Audit& audit)
+                  PreferredLeader& preferred_leader, Followers& followers, Peers& peers, Answers& answers,
+                  Audit& audit)
         : config_(config),
           replica_(replica),
           membership_(membership),
           preferred_leader_(preferred_leader),
+          followers_(followers),
           peers_(peers),
           answers_(answers),
           audit_(audit) {}
@@ -56,6 +58,7 @@ class MemberChanges {
     [[nodiscard]] std::optional<Error> result_of(Instant now, const Pending& pending) const;
     [[nodiscard]] bool is_superseded(const Pending& pending) const;
     [[nodiscard]] Result<void> check_level(Instant now, const MemberChange& change) const;
+    [[nodiscard]] NodeId successor_in_place_of(NodeId witness) const;
     void try_change(Instant now, Pending& pending);
     [[nodiscard]] Result<void> hand_over(Instant now, Pending& pending);
     [[nodiscard]] Result<void> reconfigure(Instant now, Pending& pending);
@@ -66,13 +69,13 @@ class MemberChanges {
     Replica& replica_;
     const Membership& membership_;
     PreferredLeader& preferred_leader_;
+    Followers& followers_;
     Peers& peers_;
     Answers& answers_;
     Audit& audit_;
 
     std::vector<Pending> pending_;
     std::uint64_t next_id_ = config_.session.value >> 1;  // A reply to the previous process must not match.
-    CatchUp catch_up_{config_.raft.election_timeout_min, config_.vote_lag_bytes_max};
 };
 
 }  // namespace kvbus::node

@@ -335,11 +335,17 @@ raft::Membership with_epoch(const raft::Membership& membership, const wire::Epoc
     return draft.take();
 }
 
-raft::Membership without_epochs(raft::Membership membership) {
+raft::Membership with_few_epochs(raft::Membership membership) {
     auto directory = wire::decode_directory(membership.directory.view());
     KV_CHECK(directory.ok(), "the directory was checked before it came into the log");
-    std::erase_if(*directory, wire::is_epoch);
-    membership.directory = wire::encode_directory(*directory);
+    const auto count = static_cast<std::size_t>(std::ranges::count_if(*directory, wire::is_epoch));
+    std::vector<MemberRecord> kept;
+    std::size_t position = 0;
+    for (MemberRecord& record : *directory) {
+        if (wire::is_epoch(record) && ++position > 1 && position + wire::epochs_max <= count + 1) continue;
+        kept.push_back(std::move(record));
+    }
+    membership.directory = wire::encode_directory(kept);
     return membership;
 }
 

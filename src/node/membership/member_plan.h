@@ -39,7 +39,8 @@ using StandingOf = std::function<Standing(NodeId)>;
 [[nodiscard]] raft::Membership with_epoch(const raft::Membership& membership, const wire::Epoch& epoch,
                                           std::size_t epochs_max);
 
-[[nodiscard]] raft::Membership without_epochs(raft::Membership membership);
+// Keeps the founding and the newest epochs, wire::epochs_max in all, so that a record fits a packet or two.
+[[nodiscard]] raft::Membership with_few_epochs(raft::Membership membership);
 
 [[nodiscard]] bool was_removed(const raft::Membership& membership, NodeId node);
 

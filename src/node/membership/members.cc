@@ -36,11 +36,13 @@ std::vector<Member> members_in(const raft::Membership& membership) {
     return members;
 }
 
-bool has_automatic_learner_in(const raft::Membership& membership) {
+std::vector<NodeId> automatic_learners_in(const raft::Membership& membership) {
     const auto directory = wire::decode_directory(membership.directory.view());
-    return std::ranges::any_of(*directory, [&](const wire::MemberRecord& record) {
-        return !record.stays_learner && std::ranges::count(membership.learners, record.id) > 0;
-    });
+    std::vector<NodeId> learners;
+    for (const wire::MemberRecord& record : *directory)
+        if (!record.stays_learner && std::ranges::count(membership.learners, record.id) > 0)
+            learners.push_back(record.id);
+    return learners;
 }
 
 const Member* find_in(const std::vector<Member>& members, NodeId node) {
@@ -66,7 +68,7 @@ Members::Members(const Member& self, machine::Level self_reads, const raft::Memb
 
 void Members::changed(Instant now, const raft::Membership& membership) {
     std::vector<Member> before = std::exchange(members_, members_in(membership));
-    has_automatic_learner_ = has_automatic_learner_in(membership);
+    automatic_learners_ = automatic_learners_in(membership);
     witnesses_ = membership.witnesses;
     voters_with_data_ = membership.voters;
     learners_with_data_ = membership.learners;
@@ -104,13 +106,14 @@ void Members::greeted(Instant now, NodeId from, const wire::Greeting& greeting) 
     if (member != members_.end()) {
         member->client_url = greeting.client_url;
         member->etcd_urls = greeting.etcd_urls;
-        capabilities_[from] = {greeting.reads,
-                               now,
-                               greeting.state_bytes_max,
-                               greeting.memory_limit_bytes,
-                               greeting.held_level,
-                               greeting.is_witness,
-                               {greeting.leader_priority, greeting.process, !greeting.alarms.empty()}};
+        capabilities_[from] = {
+            greeting.reads,
+            now,
+            greeting.state_bytes_max,
+            greeting.memory_limit_bytes,
+            greeting.held_level,
+            greeting.is_witness,
+            {greeting.leader_priority, greeting.process, !greeting.alarms.empty(), greeting.unreached}};
         if (member->peer_url == greeting.peer_url || !is_reachable(greeting.peer_url)) return;
         member->peer_url = greeting.peer_url;
         links_changed_ = true;
@@ -158,6 +161,10 @@ Duration Members::round_trip_of_election() const {
     for (const auto& [node, samples] : round_trips_)
         longest = std::max(longest, std::min(samples.first, samples.second));
     return longest;
+}
+
+bool Members::is_automatic_learner(NodeId node) const {
+    return std::ranges::count(automatic_learners_, node) > 0;
 }
 
 bool Members::is_witness(NodeId node) const {

@@ -28,7 +28,8 @@ class Members {
     void changed(Instant now, const raft::Membership& membership);
 
     // Whether a learner is to be promoted as soon as it has caught up.
-    [[nodiscard]] bool has_automatic_learner() const { return has_automatic_learner_; }
+    [[nodiscard]] bool has_automatic_learner() const { return !automatic_learners_.empty(); }
+    [[nodiscard]] bool is_automatic_learner(NodeId node) const;
 
     void greeted(Instant now, NodeId from, const wire::Greeting& greeting);
     // Applies --new-addresses, until a greeting or the log has a newer address. Returns the unknown names.
@@ -50,6 +51,7 @@ class Members {
         std::uint64_t priority = 0;
         std::uint64_t process = 0;
         bool has_alarm = false;
+        std::vector<NodeId> unreached{};
     };
     [[nodiscard]] Candidacy candidacy_of(NodeId node) const;
 
@@ -131,7 +133,7 @@ class Members {
     Duration greeting_interval_;
     std::vector<Member> members_;
     std::vector<NodeId> witnesses_, voters_with_data_, learners_with_data_;
-    bool has_automatic_learner_ = false;
+    std::vector<NodeId> automatic_learners_;
     std::vector<Member> recorded_;  // Parallels members_, with the addresses from the log.
     std::vector<Guest> guests_;
     std::map<NodeId, std::string> advertised_;

@@ -11,17 +11,22 @@
 #include "wire/addresses/peer_address.h"
 
 namespace kvbus::node {
-namespace {}  // namespace
+namespace {
+
+constexpr Duration reply_age_max = std::chrono::seconds{3};  // Members greet each other every second.
+
+}  // namespace
 
 Membership::Membership(const Config& config, const Replica& replica, const Gate& gate, Logins& logins,
-                       const Alarms& alarms, Peers& peers, Transport& transport, Answers& answers)
+                       const Alarms& alarms, Peers& peers, const Ports& ports, Answers& answers)
     : config_(config),
       replica_(replica),
       gate_(gate),
       logins_(logins),
       alarms_(alarms),
       peers_(peers),
-      transport_(transport),
+      transport_(ports.transport),
+      disk_(ports.disk),
       answers_(answers),
       members_({config.self, config.name, follows_etcd(config.form) ? "" : config.peer_url, config.client_url,
                 false, config.etcd_urls},
@@ -94,6 +99,10 @@ void Membership::greet(Instant now, NodeId to, const wire::Greeting* in_reply_to
         greeting.state_bytes_max = members_.own_state_bytes_max();
         greeting.memory_limit_bytes = config_.memory_limit_bytes;
         greeting.leader_priority = config_.leader_priority;
+        if (greeting.leader_priority != 0) greeting.unreached = unreached_members(now);
+    } else {
+        greeting.report = {disk_.usage().free_bytes, config_.disk_free_bytes_min};
+        if (config_.certificate) greeting.report.certificate = config_.certificate();
     }
     greeting.held_level = config_.held_level;
     greeting.stamp_us = reply_wanted ? stamp_of(now) : in_reply_to->stamp_us;
@@ -106,6 +115,17 @@ void Membership::greet(Instant now, NodeId to, const wire::Greeting* in_reply_to
     if (follows_etcd(config_.form) && !greeting.is_witness && members_.is_known_to_hold_data(to))
         greeting.token_key = logins_.sealing_key();
     peers_.send(to, std::move(greeting));
+}
+
+// A reply proves the link in both directions.
+std::vector<NodeId> Membership::unreached_members(Instant now) const {
+    std::vector<NodeId> unreached;
+    for (const Member& member : members_.list()) {
+        const auto answered = answered_.find(member.id);
+        const bool is_reached = answered != answered_.end() && now - answered->second < reply_age_max;
+        if (!is_reached && member.id != config_.self) unreached.push_back(member.id);
+    }
+    return unreached;
 }
 
 void Membership::note_health(Instant now, NodeId from, const wire::Greeting& greeting) {
@@ -137,6 +157,7 @@ void Membership::on_greeting(Instant now, NodeId from, const wire::Greeting& gre
     connect();
     if (!greeting.reply_wanted) {
         unanswered_.erase(from);
+        if (members_.find(from) != nullptr) answered_[from] = now;
         return;
     }
     sometimes(Sometimes::greeting_answered);
@@ -157,6 +178,7 @@ void Membership::on_new_members(Instant now) {
     logins_.forget_seals_except(members_.list());
     std::erase_if(plain_urls_, [&](const auto& plain) { return members_.find(plain.first) == nullptr; });
     std::erase_if(unanswered_, [&](NodeId node) { return members_.find(node) == nullptr; });
+    std::erase_if(answered_, [&](const auto& each) { return members_.find(each.first) == nullptr; });
     std::string names;
     for (const Member& member : members_.list())
         names += (names.empty() ? "" : ", ") + member.name +

@@ -22,7 +22,7 @@ namespace kvbus::node {
 class Membership {
   public:
     Membership(const Config& config, const Replica& replica, const Gate& gate, Logins& logins,
-               const Alarms& alarms, Peers& peers, Transport& transport, Answers& answers);
+               const Alarms& alarms, Peers& peers, const Ports& ports, Answers& answers);
 
     void serve(const Asker& asker) const;  // Replies with the member list.
     void subscribe(const Route& route) { subscribers_.add(route); }
@@ -49,6 +49,7 @@ class Membership {
     void announce();
     void connect();
     void greet(Instant now, NodeId to, const wire::Greeting* in_reply_to = nullptr);
+    [[nodiscard]] std::vector<NodeId> unreached_members(Instant now) const;
     void note_health(Instant now, NodeId from, const wire::Greeting& greeting);
     void warn_of(Instant now, NodeId from, const wire::Greeting& greeting);
 
@@ -59,10 +60,12 @@ class Membership {
     const Alarms& alarms_;
     Peers& peers_;
     Transport& transport_;
+    const Disk& disk_;
     Answers& answers_;
 
     Members members_;
-    std::set<NodeId> unanswered_;  // These members have not replied to the last greeting.
+    std::set<NodeId> unanswered_;         // These members have not replied to the last greeting.
+    std::map<NodeId, Instant> answered_;  // The last reply of each member arrived then.
     std::map<NodeId, std::string> plain_urls_;
     Index as_of_;
     Subscribers subscribers_;

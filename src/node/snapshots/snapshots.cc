@@ -65,7 +65,8 @@ void Snapshots::take(Instant now) {
     for (const Backup& backup : backups_)
         wanted = std::max(wanted, backup.at_least);
     taker_.turn(now, replica_.applied, replica_.core.applied_membership(),
-                {wanted, holder_.is_fetched(now), holder_.is_backed_up(now), config_.memory.snapshot_queue},
+                {wanted, holder_.is_fetched(now), holder_.is_backed_up(now), config_.memory.snapshot_queue,
+                 replica_.core.log_needed_after(taker_.cheap_log_start())},
                 replica_.machine, disk_);
     if (taker_.lacked_bytes() == 0 || !wanted) return;
     refuse_backups({Code::no_space, "member " + config_.name +
@@ -145,9 +146,12 @@ void Snapshots::on_chunk_request(Instant now, NodeId from, const wire::ChunkRequ
         peers_.send(from, wire::ChunkReply{.chunk = request.chunk}, Lane::bulk);
 }
 
-void Snapshots::chunk_read(const wire::SnapshotChunk& chunk) {
+void Snapshots::chunk_read(Instant now, const wire::SnapshotChunk& chunk) {
     const auto reply = holder_.reply_with(chunk);
-    const auto to_node = [&](NodeId node) { peers_.send(node, reply, Lane::bulk); };
+    const auto to_node = [&](NodeId node) {
+        peers_.send(node, reply, Lane::bulk);
+        if (reply.found) replica_.core.snapshot_part_sent(now, node, reply.bytes.size());
+    };
     const auto to_client = [&](const Asker& asker) {
         answers_.large_reply(asker, reply.bytes.size(), wire::append_snapshot_chunk_reply, reply);
     };

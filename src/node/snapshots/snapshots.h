@@ -39,7 +39,7 @@ class Snapshots {
     // These are disk completions. install() returns true if the snapshot has replaced the state machine.
     void published(Instant now, const wire::SnapshotManifest& manifest, raft::EntryId log_start);
     void unpublished(std::uint64_t snapshot) { taker_.unpublished(snapshot); }
-    void chunk_read(const wire::SnapshotChunk& chunk);
+    void chunk_read(Instant now, const wire::SnapshotChunk& chunk);
     [[nodiscard]] bool install(Instant now, const wire::SnapshotManifest& manifest,
                                Result<machine::Machine> machine);
 

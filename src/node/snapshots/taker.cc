@@ -1,6 +1,8 @@
 #include "node/snapshots/taker.h"
 
 #include <algorithm>
+#include <functional>
+#include <iterator>
 #include <limits>
 #include <string>
 #include <utility>
@@ -47,8 +49,19 @@ void SnapshotTaker::applied(const raft::Entry& entry, std::uint64_t keys_visited
     cost_ += bytes + keys_visited * bytes_per_key_visited;
     if (log_bytes_ - samples_.back().bytes < policy_.log_bytes_kept / samples_max) return;
     samples_.push_back({entry.id.index, log_bytes_});
-    while (samples_.size() > 1 && log_bytes_ - samples_[1].bytes >= policy_.log_bytes_kept)
+    const std::uint64_t sampled_bytes = std::max(policy_.log_bytes_kept, cheap_log_bytes());
+    while (samples_.size() > 1 && log_bytes_ - samples_[1].bytes >= sampled_bytes)
         samples_.pop_front();
+}
+
+Index SnapshotTaker::start_of_last(std::uint64_t bytes) const {
+    const auto is_within = [&](const Sample& sample) { return log_bytes_ - sample.bytes < bytes; };
+    const auto after = std::ranges::partition_point(samples_, std::not_fn(is_within));
+    return after == samples_.begin() ? Index{} : std::prev(after)->index;
+}
+
+Index SnapshotTaker::cheap_log_start() const {
+    return std::max(samples_.front().index, start_of_last(cheap_log_bytes()));
 }
 
 // Nodes that apply one log would all take their snapshots at once, and no quorum would be free of that work.
@@ -133,21 +146,26 @@ void SnapshotTaker::turn(Instant now, raft::EntryId applied, const raft::Members
         return;
     }
     if (machine.damage()) return abandon(machine, disk);
-    if (demand.last_is_backed_up && usage.free_bytes > usage.bytes + 4 * bytes_left_to_log) {
+    // Log and snapshots could then double, which is more than the next snapshot and its interval of log take.
+    const bool has_space_to_spare = usage.free_bytes > usage.bytes + 4 * bytes_left_to_log;
+    if (demand.last_is_backed_up && has_space_to_spare) {
         due_ = now + backup_pause;
         return;
     }
     walk_->writer.finish(walk_->manifest);
     publishing_ = walk_->manifest.meta.id;
     const Index last = walk_->manifest.meta.last.index;
-    disk.publish(std::move(walk_->manifest), drop_through(last));
+    disk.publish(std::move(walk_->manifest),
+                 drop_through(last, has_space_to_spare ? demand.log_needed_after : std::nullopt));
     walk_.reset();
 }
 
-// The entries that the previous snapshot covered can always be dropped.
-Index SnapshotTaker::drop_through(Index last) const {
-    const bool is_enough = log_bytes_ - samples_.front().bytes >= policy_.log_bytes_kept;
-    return std::min(last, std::max(last_index_, is_enough ? samples_.front().index : Index{}));
+// The entries that the previous snapshot covered stay only for a follower that reads them.
+Index SnapshotTaker::drop_through(Index last, std::optional<Index> needed_after) const {
+    const Index usual = std::min(last, std::max(last_index_, start_of_last(policy_.log_bytes_kept)));
+    if (!needed_after || *needed_after >= usual) return usual;
+    sometimes(Sometimes::log_kept_for_reader);
+    return *needed_after;
 }
 
 bool SnapshotTaker::published(const wire::SnapshotManifest& manifest) {

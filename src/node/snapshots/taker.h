@@ -33,7 +33,10 @@ class SnapshotTaker {
         bool last_is_fetched = false;    // Postpones the next snapshot, within limits.
         bool last_is_backed_up = false;  // Keeps the snapshot current while the log has disk space.
         MemoryBudget::SnapshotQueue queue{};
+        std::optional<Index> log_needed_after{};  // by followers; honoured while the disk has space to spare
     };
+    // A member that has this entry catches up much faster through the log than through a snapshot.
+    [[nodiscard]] Index cheap_log_start() const;
     // Starts or continues a snapshot, between entries. `machine` and `membership` are as of `applied`.
     void turn(Instant now, raft::EntryId applied, const raft::Membership& membership, const Demand& demand,
               machine::Machine& machine, Disk& disk);
@@ -74,7 +77,10 @@ class SnapshotTaker {
                               const machine::Machine& machine) const;
     [[nodiscard]] bool has_disk_space(const machine::Machine& machine, const Disk& disk);
     [[nodiscard]] std::uint64_t draw_id();
-    [[nodiscard]] Index drop_through(Index last) const;
+    [[nodiscard]] std::uint64_t cheap_log_bytes() const { return last_bytes_ / 2; }
+    // At least so many bytes of log follow the result, which is zero if the samples do not reach that far.
+    [[nodiscard]] Index start_of_last(std::uint64_t bytes) const;
+    [[nodiscard]] Index drop_through(Index last, std::optional<Index> needed_after) const;
 
     SnapshotPolicy policy_;
     NodeId self_;

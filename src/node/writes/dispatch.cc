@@ -54,7 +54,7 @@ void Writes::admit(Instant now, const machine::Command& command, PendingWrite&& 
     }
 }
 
-bool Writes::may_dispatch(Instant now) const {
+bool Writes::fits_window(Instant now) const {
     const std::uint64_t in_flight = cost_in_flight();
     return replica_.role.leader && in_flight < cost_max(config_, answers_, window_eighths) &&
            in_flight < window_.limit(now);
@@ -69,11 +69,13 @@ void Writes::dispatch_queued(Instant now) {
         }
         dispatch(now, held.command.view(), std::move(held.write));
     }
-    if (queue_.empty()) backlog_limit_.note_empty(now);
+    if (queue_.empty()) return backlog_limit_.note_empty(now);
+    if (pace_.next_write() > now) sometimes(Sometimes::writes_wait_for_catch_up);
 }
 
 void Writes::dispatch(Instant now, const machine::Command& command, PendingWrite&& write) {
     backlog_limit_.note_served(write.cost());
+    pace_.note_write(now, write.bytes);
     write.dispatched = now;
     write.was_unloaded = cost_in_flight() < config_.write_window_bytes_min;
     if (!replica_.leads()) return forwarding_.hold(command, std::move(write));

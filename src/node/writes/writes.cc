@@ -120,8 +120,19 @@ void Writes::submit(Instant now) {
         if (forward.commands.empty()) return;
         forward.term = replica_.role.term;
         forward.sent_us = leader_clock_.at(now);
+        if (!replica_.core.membership().witnesses.empty()) announce_if_large(forward);
         peers_.send(replica_.role.leader, std::move(forward), Lane::forwarded);
     }
+}
+
+// Otherwise the leader would take the silence behind that frame for a failure, and have the witness stand in.
+void Writes::announce_if_large(const wire::Forward& forward) {
+    std::uint64_t bytes = 0;
+    for (const wire::ForwardedCommand& each : forward.commands)
+        bytes += wire::command_bytes_max(each.command);
+    if (bytes < Peers::large_frame_bytes) return;
+    peers_.send(replica_.role.leader, wire::Forward{.commands = {}, .announced_bytes = bytes},
+                Lane::forwarded);
 }
 
 void Writes::leader_changed() {
@@ -142,6 +153,7 @@ void Writes::began_leading(Instant now) {
 // A frame that names a term is for the leader of that term alone, which decides once on each copy in it.
 void Writes::on_forward(Instant now, NodeId from, wire::Forward& forward) {
     replica_.core.suspend_pacing(now, from);  // Its clients may read there what they wrote.
+    if (forward.announced_bytes != 0) replica_.core.link_is_busy(from, forward.announced_bytes);
     const bool names_term = forward.term > Term{};
     const bool is_for_this =
         replica_.leads() && alarms_.is_trusted() && (!names_term || forward.term == replica_.role.term);
@@ -226,10 +238,10 @@ void Writes::propose_own(Instant now, machine::Change change) {
 }
 
 Instant Writes::deadline(Instant now) const {
-    if (!queue_.empty() && may_dispatch(now)) return at_once;
+    const Instant for_queue = !queue_.empty() && fits_window(now) ? pace_.next_write() : never;
     const Instant for_leases = proposals_.empty() ? delegated_leases_.deadline() : never;
     const Instant for_time =
-        std::min({time_deadline(), for_leases, times_expiries() ? next_clock_tick_ : never});
+        std::min({for_queue, time_deadline(), for_leases, times_expiries() ? next_clock_tick_ : never});
     return config_.keys && is_settled() ? std::min(for_time, gate_.deadline(members_)) : for_time;
 }
 
@@ -269,11 +281,18 @@ Instant Writes::time_deadline() const {
     return std::min(expiry_deadline(), release_deadline());
 }
 
+// A stopped member that has the whole log can start without this one. An entry that changes no key must not
+// take that away.
+bool Writes::postpones_own_entries() const {
+    return replica_.core.stands_in_without_use() && !alarms_.is_raised(AlarmType::memory);
+}
+
 // Only entries release memory, so an idle leader commits empty ones, unless its disk is too full for that.
 Instant Writes::release_deadline() const {
     const machine::ClusterTime next =
         replica_.machine.next_release(config_.machine.history, proposals_.memory_limits());
     if (next == machine::ClusterTime::max() || alarms_.refusal_by_disk(machine::Compact{})) return never;
+    if (postpones_own_entries()) return never;
     return clock_.when(std::max(next, replica_.machine.time() + release_interval));
 }
 
@@ -292,6 +311,7 @@ Instant Writes::expiry_deadline() const {
         end = std::min(end, machine.next_session_end());
     }
     if (end == machine::ClusterTime::max()) return never;
+    if (postpones_own_entries()) return clock_.when(end);
     const machine::ClusterTime left = end - machine.time();
     const auto unrecorded =
         std::clamp<machine::ClusterTime>(left / 4, config_.raft.election_timeout_min, unrecorded_max);

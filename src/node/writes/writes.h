@@ -1,7 +1,7 @@
-// Handles a write from its admission to its reply. It waits in a fair queue while the window is full
-// (dispatch.cc). Then a leader proposes the write (proposals.h), and other
-// members forward it (forwarding.h). A leader also proposes its own entries for cluster time, leases, the
-// level and keys. Commands are opaque here, except for the cases in serve(). Owned by the loop thread.
+// Handles a write from its admission to its reply. It waits in a fair queue while the window is full,
+// or a member needs the link to catch up (dispatch.cc). Then a leader proposes the write (proposals.h), and
+// other members forward it (forwarding.h). A leader also proposes its own entries for cluster time, leases,
+// the level and keys. Commands are opaque here, except for the cases in serve(). Owned by the loop thread.
 //
 // Invariant: an admitted write is answered once, and is refused only when no copy of it can be applied.
 #pragma once
@@ -17,6 +17,7 @@
 #include "node/leases/delegated_leases.h"
 #include "node/leases/shortest_ttl.h"
 #include "node/reads/reads.h"
+#include "node/replication/catch_up_pace.h"
 #include "node/writes/cancellations.h"
 #include "node/writes/cluster_clock.h"
 #include "node/writes/duplicate_filter.h"
@@ -31,7 +32,7 @@ class Writes {
   public:
     Writes(const Config& config, Replica& replica, const Members& members, const Alarms& alarms,
            FullDisk& full_disk, Reads& reads, Gate& gate, Audit& audit, Peers& peers, Answers& answers,
-           ClusterClock& clock, DelegatedLeases& delegated_leases)
+           ClusterClock& clock, DelegatedLeases& delegated_leases, CatchUpPace& pace)
         : config_(config),
           replica_(replica),
           members_(members),
@@ -43,7 +44,8 @@ class Writes {
           peers_(peers),
           answers_(answers),
           clock_(clock),
-          delegated_leases_(delegated_leases) {}
+          delegated_leases_(delegated_leases),
+          pace_(pace) {}
 
     void serve(Instant now, Asker&& asker, Instant deadline, machine::Command& command);
     void record(Instant now, const machine::UseToken& token);
@@ -90,7 +92,10 @@ class Writes {
     // dispatch.cc
     void admit(Instant now, const machine::Command& command, PendingWrite&& write);
     [[nodiscard]] std::uint64_t cost_in_flight() const { return proposals_.cost() + forwarding_.cost(); }
-    [[nodiscard]] bool may_dispatch(Instant now) const;
+    [[nodiscard]] bool fits_window(Instant now) const;
+    [[nodiscard]] bool may_dispatch(Instant now) const {
+        return fits_window(now) && pace_.next_write() <= now;
+    }
     void dispatch_queued(Instant now);
     void dispatch(Instant now, const machine::Command& command, PendingWrite&& write);
     void propose_once(Instant now, const machine::Command& command, PendingWrite&& write);
@@ -103,6 +108,7 @@ class Writes {
     void refuse_due_by(Instant time);
     void refuse_as_late(const PendingWrite& write);
 
+    void announce_if_large(const wire::Forward& forward);
     void propose(Instant now);
     void suspend_all_pacing(Instant now);
     void propose_own(Instant now, machine::Change change);
@@ -111,6 +117,7 @@ class Writes {
     [[nodiscard]] bool is_settled() const;
     [[nodiscard]] bool times_expiries() const;
     [[nodiscard]] Instant clock_limit(Instant now) const;
+    [[nodiscard]] bool postpones_own_entries() const;
     [[nodiscard]] Instant time_deadline() const;
     [[nodiscard]] Instant expiry_deadline() const;
     [[nodiscard]] Instant release_deadline() const;
@@ -132,6 +139,7 @@ class Writes {
     Answers& answers_;
     ClusterClock& clock_;
     DelegatedLeases& delegated_leases_;
+    CatchUpPace& pace_;
 
     FairQueue<HeldWrite> queue_;
     BacklogLimit backlog_limit_;

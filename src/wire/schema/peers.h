@@ -252,6 +252,14 @@ void fields(auto& io, Of<StateReport> auto& report) {
 
 // --- members -----------------------------------------------------------------------------------------------
 
+void fields(auto& io, Of<WitnessReport> auto& report) {
+    io("disk_free_bytes", report.disk_free_bytes);
+    io("disk_free_min_bytes", report.disk_free_min_bytes);
+    io("certificate_file", text(report.certificate.file));
+    io("certificate_expiry_s", report.certificate.expiry_s);
+    io("certificate_expires_soon", report.certificate.expires_soon);
+}
+
 template <>
 inline constexpr Kind kind_of<Greeting>{9, "greeting"};
 void fields(auto& io, Of<Greeting> auto& greeting) {

@@ -203,11 +203,11 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
     io("held_level", status.held_level,
        gauge("held_level", "The cluster level is not raised above this one; 0: no member holds it."));
     io("records_hash", status.records_hash);
-    io("certificate_file", text(status.certificate_file));
-    io("certificate_expiry_s", status.certificate_expiry_s,
+    io("certificate_file", text(status.certificate.file));
+    io("certificate_expiry_s", status.certificate.expiry_s,
        gauge("certificate_expiry_timestamp",
              "Unix time at which the certificate that needs renewal first expires; 0: there is none."));
-    io("certificate_expires_soon", status.certificate_expires_soon,
+    io("certificate_expires_soon", status.certificate.expires_soon,
        gauge("certificate_expires_soon",
              "1 in the last 30 days of a certificate, or in the last fifth of a shorter life."));
     io("puts", status.operations.puts);
@@ -226,6 +226,21 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
     io("is_blank_witness", status.is_blank_witness,
        gauge("is_blank_witness", "1 at a witness that cannot vote, since its data directory is new."));
     io("leader_priority", status.leader_priority, gauge("leader_priority", "The setting leader-priority."));
+    io("is_stood_in_for", status.is_stood_in_for,
+       gauge("is_stood_in_for", "1 at a member for which the witness stands in; it is not ready."));
+    io("witness_lacks_record", status.witness_lacks_record,
+       gauge("witness_lacks_record", "1 at a leader whose record the witness has not acknowledged in time."));
+    io("witness_version", text(status.witness_version));
+    auto& witness = status.witness_report;
+    io("witness_disk_free_bytes", witness.disk_free_bytes,
+       gauge("witness_disk_free_bytes", "Free disk space, as the witness has last reported it."));
+    io("witness_disk_free_min_bytes", witness.disk_free_min_bytes,
+       gauge("witness_disk_free_min_bytes", "The witness's disk-free-min; 0: it has reported nothing."));
+    io("witness_certificate_file", text(witness.certificate.file));
+    io("witness_certificate_expiry_s", witness.certificate.expiry_s,
+       gauge("witness_certificate_expiry_timestamp", "The witness's certificate_expiry_timestamp."));
+    io("witness_certificate_expires_soon", witness.certificate.expires_soon,
+       gauge("witness_certificate_expires_soon", "The witness's certificate_expires_soon."));
 }
 
 }  // namespace kvbus::wire

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
-#include <functional>
+#include <optional>
 #include <string>
 
-#include "node/membership/member_plan.h"
 #include "scenario/violation.h"
 #include "sim/world.h"
+#include "wire/peer_frames.h"
 
 namespace kvbus::sim {
 namespace {
@@ -28,24 +28,25 @@ bool has_own_history(Cluster& own, const Cluster& other, NodeId node) {
                                           }) < applied;
 }
 
-bool has_split_alarm(const Replica& replica) {
-    return std::ranges::count(replica.node()->alarms(replica.clock()), "SPLIT", &Alarm::type) > 0;
+// Returns the last committed entry that a frame names, unless that is a no-op. Two histories may have the
+// same no-op behind different writes.
+std::optional<raft::Entry> entry_named_in(const std::string& frame, const Cluster& senders) {
+    const Index commit = wire::decode_peer_frame(frame)->header.log->commit;
+    const auto& entries = senders.checker().committed().entries();
+    if (commit.value > entries.size() || entries[commit.value - 1].type == raft::EntryType::no_op)
+        return std::nullopt;
+    return entries[commit.value - 1];
 }
 
-// The late news that the address's earlier process has died ends the alarm, until the next frame.
-void expect_alarm(Cluster& cluster, Replica& receiver, const std::string& frame,
-                  const std::function<bool()>& goes_on, bool is_repeated = false) {
-    const std::chrono::microseconds turn{cluster.plan().turn_us_max + 1};
-    cluster.agenda().after(turn, [=, &cluster, &receiver, life = receiver.lives()] {
-        const bool has_run =
-            goes_on() && receiver.is_up() && receiver.lives() == life && !receiver.is_paused();
-        if (!has_run || has_split_alarm(receiver)) return;
-        if (is_repeated)
-            throw scenario::Violation(std::to_string(receiver.id().value) +
-                                      " has met another history, and raises no alarm");
-        receiver.peer_frame(frame);
-        expect_alarm(cluster, receiver, frame, goes_on, true);
-    });
+// The rule: a node that has applied another entry at that index raises SPLIT in the turn that reads the
+// frame.
+void receive(Cluster& cluster, NodeId to, const std::string& frame, const std::optional<raft::Entry>& named) {
+    Replica& receiver = cluster.replica(to);
+    const bool must_know = named && named->id.index <= cluster.checker().applied_by(to) &&
+                           *named != cluster.checker().committed().entries()[named->id.index.value - 1];
+    receiver.peer_frame(frame);
+    if (must_know && receiver.take_turn() && !receiver.has_split_alarm())
+        throw scenario::Violation(std::to_string(to.value) + " has met another history, and raises no alarm");
 }
 
 }  // namespace
@@ -100,17 +101,10 @@ void OldCopies::connect(Cluster& senders, Cluster& receivers) {
         if (!have_met_ || senders.replica(to).is_up() || receivers.replica(from).is_up() ||
             !has_own_history(senders, receivers, from) || !has_own_history(receivers, senders, to))
             return;
-        Replica& receiver = receivers.replica(to);
-        receiver.peer_frame(frame);
-        // A removed member is refused without an alarm.
-        if (node::was_removed(receiver.node()->core().applied_membership(), from)) return;
-        // Either the node with the longer log has the proof, or both have.
-        if (receiver.is_paused() ||
-            receiver.node()->core().commit() < senders.replica(from).node()->core().commit())
-            return;
-        // A frame from the sender's process in the receiver's own history ends the alarm.
-        expect_alarm(receivers, receiver, frame, [this, &receivers, from] {
-            return second_ != nullptr && !receivers.replica(from).is_up();
+        // The receiver answers in its turn, and the sender is in the middle of its own.
+        receivers.agenda().after({}, [&receivers, to, frame, named = entry_named_in(frame, senders),
+                                      life = receivers.replica(to).lives()] {
+            if (receivers.replica(to).lives() == life) receive(receivers, to, frame, named);
         });
     });
 }

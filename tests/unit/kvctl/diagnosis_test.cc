@@ -57,6 +57,26 @@ TEST_F(Doctor, FindsAnEvenNumberOfVoters) {
     EXPECT_EQ(found(), "even-voters: 4 voters survive no more failures than 3\n");
 }
 
+TEST_F(Doctor, ExaminesTheWitnessByTheMemberThatHasHeardItLast) {
+    survey_.pop_back();
+    for (const std::size_t id : {1, 2}) {
+        node(id).witnesses = {NodeId{3}};
+        node(id).witness_version = "1";
+        node(id).witness_report = {.disk_free_bytes = 64 << 20, .disk_free_min_bytes = 64 << 20};
+    }
+    EXPECT_EQ(found(), "");
+    node(1).witness_lacks_record = 1;
+    node(1).peers[1].silence_ms = 900;
+    node(2).witness_version = "0.9";
+    node(2).witness_report.disk_free_bytes = 30 << 20;
+    node(2).witness_report.certificate = {"peer.crt", 3600, 1};
+    EXPECT_EQ(found(),
+              "witness-record: the witness n3 has not stored the record of the leader n1\n"
+              "certificate-expiry: a certificate in peer.crt of the witness n3 expires in 1h0m0s\n"
+              "disk-nearly-full: the disk of the witness n3 has only 32 MB free\n"
+              "mixed-versions: the members run different releases: 0.9 on n3, 1 on n1 n2\n");
+}
+
 TEST_F(Doctor, ADeadMemberLeavesNoMargin) {
     survey_[2].answer = Error{Code::connection, "refused"};
     EXPECT_EQ(found(), "no-answer: n3 does not answer: refused\n");  // its leader hears it

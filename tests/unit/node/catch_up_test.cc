@@ -1,6 +1,4 @@
 // Who gets a vote has the data: nothing waits for it afterwards.
-#include "node/membership/catch_up.h"
-
 #include <algorithm>
 #include <string>
 
@@ -69,20 +67,22 @@ TEST_F(CatchUpTest, ALearnerThatLacksAFewLargeEntriesDoesNotVoteYet) {
 
 // However little that is: it would be as slow with what comes next.
 TEST_F(CatchUpTest, ALearnerThatTakesLongerThanAnElectionDoesNotVote) {
-    cluster.disk(newcomer).held = false;
-    CatchUp catch_up(milliseconds{500}, 1 << 20);
-    const auto update = [&](Duration after, std::uint64_t match, std::uint64_t last) {
-        const raft::FollowerStatus follower{
-            .id = NodeId{4}, .match = Index{match}, .next = Index{match + 1}, .heard_lately = true};
-        catch_up.update(Instant{} + after, follower, Index{last}, 0);
-        return catch_up.keeps_up(NodeId{4});
+    std::uint64_t id = entries;
+    const auto write_and_finish_after = [&](Duration time) {
+        const raft::WriteId submitted = cluster.disk(newcomer).finish();
+        cluster.request(1, "writer", put(++id, "key", "small"));
+        cluster.advance(time);
+        cluster.node(newcomer).persisted(cluster.now(), submitted);
+        cluster.advance(milliseconds{1});
     };
-    EXPECT_FALSE(update(seconds{1}, 5, 10));
-    EXPECT_FALSE(update(seconds{2}, 10, 12)) << "ten entries took a second";
-    EXPECT_TRUE(update(milliseconds{2400}, 12, 14)) << "these took less than an election";
-    EXPECT_FALSE(update(seconds{3}, 13, 20)) << "the next ones do not";
-    EXPECT_TRUE(update(seconds{9}, 20, 20)) << "it has everything";
-    EXPECT_TRUE(update(seconds{30}, 20, 21)) << "and had, for as long as nothing was written";
+    for (int round = 0; round < 8; ++round)
+        write_and_finish_after(milliseconds{700});
+    ASSERT_LE(cluster.node(1).core().last() - match(), 2U);
+    EXPECT_THAT(voters(), Not(Contains(NodeId{4})));
+
+    for (int round = 0; round < 4 && !cluster.disk(newcomer).writes.empty(); ++round)
+        write_and_finish_after(milliseconds{100});
+    EXPECT_THAT(voters(), Contains(NodeId{4}));
 }
 
 }  // namespace

@@ -51,7 +51,7 @@ TEST_F(DatabasePieces, NeedAQuorumUnlessTheyMayBeStale) {
 TEST_F(DatabasePieces, EndWhenASnapshotReplacesTheState) {
     write_much();
     const wire::DatabasePiece piece = first_piece(3, {.file = 7});
-    cluster.cut(3);
+    cut_off(3);
     for (int round = 0; round < 4; ++round)
         write_much();
     catch_up(3);

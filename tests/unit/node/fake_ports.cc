@@ -56,6 +56,11 @@ void FakeDisk::discard(std::uint64_t snapshot) {
 }
 
 void FakeDisk::finish_snapshots(Instant now, Node& node) {
+    // A real disk works in order, and stores the entries before the snapshot that covers them.
+    const bool lacks_entries =
+        !writes.empty() && !publications.empty() &&
+        publications.back().first.meta.last.index > durable.start.index + durable.entries.size();
+    if (lacks_entries) return;
     for (auto& [manifest, drop_through] : std::exchange(publications, {})) {
         for (Log* side : {&log, &durable}) {
             drop(*side, drop_through);
@@ -123,7 +128,8 @@ void FakeReplies::send(const Route& route, std::string body) {
 Cluster::Cluster(int size, std::uint64_t in_flight_requests_max)
     : Cluster(size, Config{.in_flight_requests_max = in_flight_requests_max}) {}
 
-Cluster::Cluster(int size, Config config) : config_(std::move(config)) {
+Cluster::Cluster(int size, Config config, int witness)
+    : config_(std::move(config)), witness_(NodeId(witness)) {
     config_.cluster = cluster();
     for (int i = 1; i <= size; ++i) {
         const auto name = "n" + std::to_string(i);
@@ -144,6 +150,7 @@ void Cluster::start(int i, bool lacks_state) {
     config.session = ClientId{config.self.value * 1'000'000'000 + ++member.lives * 1'000'000};
     if (config.founding_id != 0) config.founding_id = config.session.value;
     config.raft.self = config.self;
+    config.raft.is_witness = config.self == witness_;
     config.raft.seed = static_cast<std::uint64_t>(i);
     Boot boot{.machine = machine::Machine(config.machine)};
     const auto& stored = member.disk.durable;
@@ -171,7 +178,7 @@ void Cluster::start(int i, bool lacks_state) {
     if (stored.snapshot) {
         boot.raft.membership = stored.snapshot->meta.membership;
     } else if (static_cast<std::size_t>(i) <= founders_.size()) {
-        boot.raft.membership = wire::founding_membership(founders_);
+        boot.raft.membership = wire::founding_membership(founders_, witness_);
     }
     member.node = std::make_unique<Node>(config, std::move(boot),
                                          Ports{member.transport, member.disk, member.replies}, now_);
@@ -201,7 +208,8 @@ bool Cluster::move_once() {
         for (auto& frame : std::exchange(from.transport.frames, {})) {
             moved = true;
             const auto to = static_cast<int>(frame.to.value);
-            if (cut_.contains(to) || cut_.contains(static_cast<int>(i) + 1)) continue;
+            const int sender = static_cast<int>(i) + 1;
+            if (cut_.contains(to) || cut_.contains(sender) || cut_links_.contains({sender, to})) continue;
             if (delay_ > Duration{}) {
                 delayed_.emplace_back(now_ + delay_, std::move(frame));
             } else {

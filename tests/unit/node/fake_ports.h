@@ -115,7 +115,9 @@ class FakeReplies final : public Replies {
 class Cluster {
   public:
     explicit Cluster(int size, std::uint64_t in_flight_requests_max = 65'536);
-    Cluster(int size, Config config);  // what it says of one node in particular is not used
+    // What `config` says of one node in particular is not used. The founder `witness` is one, unless that is
+    // 0.
+    Cluster(int size, Config config, int witness = 0);
 
     // Lets every node take its turns, frames arrive and disks finish, until nothing moves.
     void settle();
@@ -134,7 +136,11 @@ class Cluster {
     [[nodiscard]] Config& config() { return config_; }  // of the nodes that start from now on
 
     void cut(int node) { cut_.insert(node); }
-    void heal() { cut_.clear(); }
+    void cut_link(int from, int to) { cut_links_.emplace(from, to); }
+    void heal() {
+        cut_.clear();
+        cut_links_.clear();
+    }
     void set_round_trip(Duration round_trip) { delay_ = round_trip / 2; }  // not for elect()
 
     // The frames with such a body that a node has sent, in this life and earlier ones, lost or not.
@@ -167,8 +173,10 @@ class Cluster {
 
     Config config_;  // what is the same for all
     std::vector<Member> founders_;
+    NodeId witness_;
     std::vector<std::unique_ptr<OneNode>> members_;
     std::set<int> cut_;
+    std::set<std::pair<int, int>> cut_links_;
     Duration delay_{};
     std::deque<std::pair<Instant, FakeTransport::Frame>> delayed_;  // with their times of arrival
     Instant now_{std::chrono::seconds{1}};

@@ -160,6 +160,27 @@ TEST_F(Founding, AnUncommittedEpochDoesNotHideAForeignOne) {
     EXPECT_EQ(node.health(), Health::split);
 }
 
+// The other side has committed one write of its own and then a no-op, and has lost its quorum before its
+// epoch.
+TEST_F(Founding, ANoOpDoesNotHideAForeignWrite) {
+    cluster.elect(1);
+    ASSERT_EQ(write(1, "shared"), Code::ok);
+    const Index shared = cluster.node(1).core().commit();
+    change_leader(1, 2, 1);
+    ASSERT_EQ(write(1, "own"), Code::ok);
+    Node& node = cluster.node(1);
+    const wire::LogIdentity log{.founding = founding_at(1),
+                                .commit = shared + 2,
+                                .newest = {4, shared + 3},
+                                .commit_term = node.core().role().term + 1,
+                                .newest_committed = founding_at(1)};
+    const wire::PeerHeader header{
+        .cluster = cluster.cluster(), .from = NodeId{3}, .to = NodeId{1}, .log = log};
+    node.peer_frame(cluster.now(), wire::encode_peer_frame(header, wire::Greeting{.name = "n3"}));
+    node.turn(cluster.now());
+    EXPECT_EQ(node.health(), Health::split);
+}
+
 TEST_F(Founding, EachLeaderBeginsOneEpoch) {
     cluster.elect(1);
     for (const int node : {2, 3}) {

@@ -187,7 +187,7 @@ class StateReplacement : public Snapshots {
         cluster.elect(1);
         write_much();
 
-        cluster.cut(3);
+        cut_off(3);
         for (int round = 0; round < 3; ++round)
             write_much();
         cluster.heal();

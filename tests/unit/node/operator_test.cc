@@ -86,20 +86,22 @@ TEST_F(Operated, TellsTheLagAndTheSilenceOfEachFollower) {
 TEST_F(Operated, ALeaderStopsOnceAnotherLeads) {
     cluster_.advance(100ms);
     cluster_.node(1).begin_to_stop(cluster_.now());
-    EXPECT_FALSE(cluster_.node(1).may_stop(cluster_.now()));
+    EXPECT_FALSE(cluster_.node(1).may_stop());
     cluster_.advance(5ms);
     EXPECT_TRUE(leads(2) || leads(3));
-    EXPECT_TRUE(cluster_.node(1).may_stop(cluster_.now()));
+    EXPECT_TRUE(cluster_.node(1).may_stop());
 }
 
 TEST_F(Operated, ALeaderStopsThoughNobodyTakesOver) {
     cluster_.advance(100ms);
     cluster_.cut(1);
     cluster_.node(1).begin_to_stop(cluster_.now());
-    EXPECT_FALSE(cluster_.node(1).may_stop(cluster_.now() + 499ms));
-    EXPECT_TRUE(cluster_.node(1).may_stop(cluster_.now() + 500ms));
+    cluster_.advance(400ms);
+    EXPECT_FALSE(cluster_.node(1).may_stop());
+    cluster_.advance(101ms);
+    EXPECT_TRUE(cluster_.node(1).may_stop());
     cluster_.node(2).begin_to_stop(cluster_.now());
-    EXPECT_TRUE(cluster_.node(2).may_stop(cluster_.now()));
+    EXPECT_TRUE(cluster_.node(2).may_stop());
 }
 
 TEST_F(Operated, ALeaderWithASlowDiskHandsOver) {

@@ -51,6 +51,19 @@ TEST_F(Preference, AMemberThatLacksEntriesDoesNotLead) {
     EXPECT_EQ(role(), before);
 }
 
+TEST_F(Preference, AMemberThatWouldCutAnotherOffDoesNotLead) {
+    start_with_priority(3, 1);
+    for (const auto& [from, to] : {std::pair(2, 3), {3, 2}}) {
+        cluster.heal();
+        cluster.cut_link(from, to);
+        cluster.advance(seconds{6});
+        EXPECT_EQ(role().leader, NodeId{1});
+    }
+    cluster.cut(2);  // Now nobody reaches it.
+    cluster.advance(seconds{6});
+    EXPECT_EQ(cluster.node(1).core().role().leader, NodeId{3});
+}
+
 TEST_F(Preference, AShortLeadershipDoublesTheWait) {
     start_with_priority(3, 1);
     cluster.advance(seconds{5});

@@ -15,7 +15,7 @@ class SkippedState : public Snapshots {
     void SetUp() override {
         write_much();
         cluster.advance(2s);
-        cluster.cut(3);
+        cut_off(3);
     }
     void fall_behind() {
         for (int round = 0; round < 3; ++round)

@@ -36,6 +36,11 @@ class Snapshots : public ::testing::Test {
         }
         cluster.advance(std::chrono::milliseconds{60});
     }
+    // The leader keeps its log for a follower that has advanced lately, so the silence has to last.
+    void cut_off(int node) {
+        cluster.cut(node);
+        cluster.advance(std::chrono::seconds{5});
+    }
     void catch_up(int node) {
         cluster.heal();
         for (int i = 0; i < 100 && revision(node) != revision(1); ++i)

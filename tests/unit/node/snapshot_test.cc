@@ -104,7 +104,7 @@ TEST_F(Snapshots, ANodeStartsFromItsSnapshotAndTheLogBehindIt) {
 }
 
 TEST_F(Snapshots, ANodeThatIsTooFarBehindIsSentOne) {
-    cluster.cut(3);
+    cut_off(3);
     for (int i = 0; i < 4; ++i)
         write_much();
     catch_up(3);
@@ -120,7 +120,7 @@ TEST_F(Snapshots, ANodeThatIsTooFarBehindIsSentOne) {
 TEST_F(Snapshots, OneOfItsOwnDoesNotCountAfterANewerOneWasInstalled) {
     write_much();
     const auto own = *cluster.disk(3).durable.snapshot;
-    cluster.cut(3);
+    cut_off(3);
     for (int i = 0; i < 4; ++i)
         write_much();
     catch_up(3);
@@ -132,7 +132,7 @@ TEST_F(Snapshots, OneOfItsOwnDoesNotCountAfterANewerOneWasInstalled) {
 }
 
 TEST_F(Snapshots, TravelOnTheLaneForBulk) {
-    cluster.cut(3);
+    cut_off(3);
     for (int i = 0; i < 4; ++i)
         write_much();
     catch_up(3);
@@ -148,7 +148,7 @@ TEST_F(Snapshots, TravelOnTheLaneForBulk) {
 }
 
 TEST_F(Snapshots, WhatIsLostOfThemIsAskedForAgain) {
-    cluster.cut(3);
+    cut_off(3);
     for (int i = 0; i < 4; ++i)
         write_much();
     cluster.heal();
@@ -161,7 +161,7 @@ TEST_F(Snapshots, WhatIsLostOfThemIsAskedForAgain) {
 }
 
 TEST_F(Snapshots, WhoWatchesMissesNothing) {
-    cluster.cut(3);
+    cut_off(3);
     const wire::WatchRequest watch{.key = "k", .range_end = "l", .from = Revision{revision(3).value + 1}};
     cluster.request(3, "w", {.id = 1, .timeout_ms = 60'000, .body = watch});
     for (int i = 0; i < 4; ++i)
@@ -176,7 +176,7 @@ TEST_F(Snapshots, WhoWatchesMissesNothing) {
 }
 
 TEST_F(Snapshots, AnotherIsTakenWhenTheHolderIsGone) {
-    cluster.cut(3);
+    cut_off(3);
     for (int i = 0; i < 4; ++i)
         write_much();
     cluster.heal();
@@ -191,7 +191,7 @@ TEST_F(Snapshots, AnotherIsTakenWhenTheHolderIsGone) {
 }
 
 TEST_F(Snapshots, OneThatCannotBeReadChangesNothing) {
-    cluster.cut(3);
+    cut_off(3);
     for (int i = 0; i < 4; ++i)
         write_much();
     const auto before = cluster.node(3).machine().state_hash();
@@ -221,7 +221,7 @@ TEST_F(Snapshots, AreNotTakenOnADiskThatTheyWouldFill) {
 }
 
 TEST_F(Snapshots, AreNotFetchedToADiskThatTheyWouldFill) {
-    cluster.cut(3);
+    cut_off(3);
     for (int i = 0; i < 4; ++i)
         write_much();
     cluster.disk(3).free_bytes = 10 << 20;
@@ -245,7 +245,7 @@ TEST_F(Snapshots, CanBeTurnedOff) {
 
 TEST_F(Snapshots, OneThatIsInstalledInTheTurnOfAVerdictDoesNotHideTheAlarm) {
     cluster.advance(std::chrono::milliseconds{100});
-    cluster.cut(3);
+    cut_off(3);
     for (int i = 0; i < 3; ++i)
         write_much();
     cluster.heal();

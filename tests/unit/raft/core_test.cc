@@ -288,6 +288,26 @@ TEST(Window, EntriesThatLeftItAreFetched) {
     EXPECT_EQ(ids_of(leader.only<Append>(three).body.entries).back(), at(2, 7));
 }
 
+TEST(Window, FetchedEntriesFillTheFollowersWindowWithoutWaitingForAcknowledgements) {
+    Subject leader({.log = std::vector<std::uint64_t>(30, 1),
+                    .commit = 30,
+                    .base = 30,
+                    .config = {.append_bytes_max = 2, .follower_window_bytes = 8}});
+    leader.become_leader();
+    leader.receive(three, 2, AppendReply{false, Index{30}, at(1, 2)});
+    leader.answer_fetch();
+    EXPECT_EQ(leader.entries_sent(three).size(), 1U) << "a probe";
+    accept(leader, three, 3);
+    leader.answer_fetch();
+    EXPECT_EQ(leader.sent<Append>(three).size(), 4U);
+    EXPECT_EQ(leader.entries_sent(three).back().id, at(1, 10));
+    EXPECT_TRUE(leader.fetches().empty()) << "the window is full";
+
+    accept(leader, three, 5);
+    leader.answer_fetch();
+    EXPECT_EQ(leader.only<Append>(three).body.previous, at(1, 10));
+}
+
 TEST(Window, OneFetchAtATimeForAFollower) {
     Subject leader = leader_with_a_small_window();
     leader.receive(three, 2, AppendReply{false, Index{6}, at(1, 2)});
@@ -306,17 +326,17 @@ TEST(Window, AlsoAcrossTerms) {
     leader.receive(three, leader.term(), AppendReply{false, Index{7}, at(1, 2)});
     EXPECT_EQ(leader.fetches().size(), 1u);
     leader.answer_fetch();
-    EXPECT_EQ(leader.fetches().size(), 1u) << "of the new term";
+    EXPECT_EQ(leader.only<Append>(three).body.previous, at(1, 2)) << "committed entries outlast a term";
+    EXPECT_TRUE(leader.fetches().empty());
 }
 
 TEST(Window, AFetchThatNobodyNeedsAnyMoreIsDropped) {
     Subject leader = leader_with_a_small_window();
     leader.receive(three, 2, AppendReply{false, Index{6}, at(1, 2)});
     accept(leader, three, 6);  // it got them in time after all
+    EXPECT_EQ(leader.only<Append>(three).body.previous, at(1, 6)) << "what comes next is in the window";
     leader.answer_fetch();
-    const std::vector<Sent<Append>> sent = leader.sent<Append>(three);
-    ASSERT_EQ(sent.size(), 1u);
-    EXPECT_EQ(sent.front().body.previous, at(1, 6)) << "what comes next is in the window";
+    EXPECT_TRUE(leader.sent<Append>(three).empty());
 }
 
 TEST(Window, AFollowerTrustsWhatIsCommittedThoughItsWindowHasForgottenIt) {
@@ -354,6 +374,8 @@ TEST(LostMessages, AFollowerWhoseAcknowledgementWasLostIsServedThoughTheWindowHa
     leader.pass(heartbeat * 2);
     const std::uint64_t round = leader.sent<Heartbeat>(three).back().body.round;
     leader.receive(three, leader.term(), HeartbeatReply{round, Index{2}});
+    EXPECT_EQ(leader.only<Append>(three).body.previous, at(1, 2));
+    accept(leader, three, 2);
     ASSERT_EQ(leader.fetches().size(), 1u);
     leader.answer_fetch();
     EXPECT_FALSE(leader.entries_sent(three).empty());

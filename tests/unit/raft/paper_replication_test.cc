@@ -5,10 +5,6 @@
 namespace kvbus::raft::test {
 namespace {
 
-AppendReply rejected(std::uint64_t previous, EntryId hint) {
-    return {.accepted = false, .match = Index{previous}, .hint = hint};
-}
-
 FollowerStatus follower_of(const Subject& leader, NodeId id) {
     for (const FollowerStatus& follower : leader.status().followers) {
         if (follower.id == id) return follower;

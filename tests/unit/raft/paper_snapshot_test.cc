@@ -23,10 +23,6 @@ Subject follower_with(const std::vector<std::uint64_t>& log) {
     return follower;
 }
 
-AppendReply rejected(std::uint64_t match, EntryId hint) {
-    return {.accepted = false, .match = Index{match}, .hint = hint};
-}
-
 // "Each server takes snapshots independently, covering just the committed entries in its log." "Once a server
 // completes writing a snapshot, it may delete all log entries up through the last included index, as well as
 // any prior snapshot."
@@ -121,14 +117,14 @@ TEST(Section7, AFollowerThatGotAsFarAsTheSnapshotGoesOnWithEntries) {
 }
 
 // What the leader cut meanwhile is no longer what a fetch comes back with.
-TEST(Section7, ALeaderOffersItsSnapshotWhenAFetchComesBackEmpty) {
+TEST(Section7, ALeaderOffersItsSnapshotWhenTheLogIsCutUnderAFetch) {
     Subject leader = leader_of_five();
     leader.receive(three, 2, rejected(4, at(1, 2)));
     ASSERT_EQ(leader.fetches().size(), 1u);
     leader.publish(4);
-    EXPECT_TRUE(leader.outbox().empty());
-    leader.answer_fetch();
     EXPECT_EQ(leader.sent<InstallSnapshot>(three).size(), 1u);
+    leader.answer_fetch();
+    EXPECT_TRUE(leader.outbox().empty());
     EXPECT_TRUE(leader.fetches().empty());
 }
 

@@ -212,17 +212,14 @@ TEST(Progress, ADeadFollowerWaitsForNoSnapshot) {
     EXPECT_TRUE(progress.may_send(0, window));
 }
 
-TEST(Progress, NothingIsSentWhileTheDiskIsRead) {
+TEST(Progress, AfterAnEmptyReadOfTheDiskAHeartbeatMustBeAnswered) {
     Progress progress = replicating(3, 5);
-    progress.wait_for_fetch();
+    progress.wait_for_heartbeat();
     EXPECT_FALSE(progress.may_send(0, window));
-    progress.rejected(Index{5}, Index{1});
-    EXPECT_EQ(progress.mode(), Mode::fetch);
-    progress.accepted(Index{5});
-    EXPECT_EQ(progress.mode(), Mode::fetch);
-    progress.fetched(true);
-    EXPECT_EQ(progress.mode(), Mode::probe);
-    EXPECT_FALSE(progress.may_send(0, window)) << "what was fetched is under way";
+    progress.heartbeat_sent(1);
+    progress.heartbeat_sent(2);
+    (void)progress.heartbeat_answered(2, Index{5});
+    EXPECT_TRUE(progress.may_send(0, window));
 }
 
 }  // namespace

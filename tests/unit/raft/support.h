@@ -145,6 +145,10 @@ class Subject {
     std::vector<LogFetch> fetches_;
 };
 
+inline AppendReply rejected(std::uint64_t previous, EntryId hint) {
+    return {.accepted = false, .match = Index{previous}, .hint = hint};
+}
+
 template <class B>
 std::vector<Sent<B>> Subject::sent(NodeId to) const {
     std::vector<Sent<B>> found;

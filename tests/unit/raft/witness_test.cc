@@ -50,6 +50,30 @@ TEST_F(AtWitness, VotesByFloorAndHolders) {
     EXPECT_EQ(vote(two, 5, at(3, 6)), (WitnessVote{{false, true}, {}}));
 }
 
+TEST_F(AtWitness, AcknowledgesOnlyTheRecordThatItHolds) {
+    store(at(2, 5), {});
+    witness.ask(one, 2, WitnessRequest{{Term{2}, 1, at(2, 5), {one}}});
+    EXPECT_THAT(witness.outbox(), IsEmpty());
+    witness.ask(one, 2, WitnessRequest{{Term{2}, 1, at(2, 5)}});
+    EXPECT_EQ(witness.only<WitnessReply>(one).body.serial, 1U);
+}
+
+TEST_F(AtWitness, KeepsAFloorThatWasCommitted) {
+    store(at(2, 5), {});
+    for (const EntryId floor : {at(2, 4), at(3, 5)}) {
+        witness.ask(two, 3, WitnessRequest{{Term{3}, 1, floor}});
+        EXPECT_THAT(witness.outbox(), IsEmpty());
+    }
+    witness.ask(two, 3, WitnessRequest{{Term{3}, 1, at(2, 5)}});
+    EXPECT_EQ(witness.only<WitnessReply>(two).body.serial, 1U);
+}
+
+TEST_F(AtWitness, GivesUpAFloorThatWasOnlyTheEndOfALog) {
+    store(at(1, 9), {});
+    witness.ask(two, 3, WitnessRequest{{Term{3}, 1, at(3, 4)}});
+    EXPECT_EQ(witness.only<WitnessReply>(two).body.serial, 1U);
+}
+
 TEST_F(AtWitness, TakesNoEntryAndNeverCampaigns) {
     store({}, {});
     witness.ask(one, 2, append({}, {entry(2, 1)}));
@@ -114,8 +138,8 @@ TEST_F(BesideWitness, TheWitnessStandsInForAStalledDiskUntilThatHasCaughtUp) {
     lead();
     ASSERT_TRUE(node.propose("a").ok());
     node.persist();
-    EXPECT_THAT(pass_heartbeats(3, {two, three}), IsEmpty());
-    const std::vector<WitnessRecord> records = pass_heartbeats(1, {two, three});
+    EXPECT_THAT(pass_heartbeats(timeout_min / heartbeat, {two, three}), IsEmpty());
+    const std::vector<WitnessRecord> records = pass_heartbeats(2, {two, three});
     ASSERT_FALSE(records.empty());
     EXPECT_EQ(node.commit(), 2U);
     acknowledge(records.back());
@@ -129,13 +153,89 @@ TEST_F(BesideWitness, TheWitnessStandsInForAStalledDiskUntilThatHasCaughtUp) {
     EXPECT_THAT(node.core().holders(), IsEmpty());
 }
 
+TEST_F(BesideWitness, AMemberThatAnswersAndAdvancesSetsThePace) {
+    lead();
+    for (int write = 0; write < 5; ++write)
+        ASSERT_TRUE(node.propose("a").ok());
+    node.persist();
+    for (std::uint64_t match = 3; match <= 7; ++match) {
+        EXPECT_THAT(pass_heartbeats(9, {two, three}), IsEmpty());
+        node.ask(two, node.term(), accepted(match));
+        EXPECT_EQ(node.commit(), match);
+    }
+}
+
+TEST_F(BesideWitness, ASilentMemberHasFailedAfterFourHeartbeats) {
+    lead();
+    EXPECT_THAT(pass_heartbeats(3, {three}), IsEmpty());
+    EXPECT_THAT(pass_heartbeats(1, {three}).at(0).holders, ElementsAre(one));
+}
+
+TEST_F(BesideWitness, ALargeEntryOnTheLinkExcusesSilenceUpToALongTimeout) {
+    lead();
+    ASSERT_TRUE(node.propose(std::string(490'000, 'v')).ok());
+    node.persist();
+    EXPECT_THAT(pass_heartbeats(13, {three}), IsEmpty());
+    ASSERT_TRUE(node.propose(std::string(900'000, 'v')).ok());
+    node.persist();
+    EXPECT_THAT(pass_heartbeats(10, {three}), IsEmpty());
+    EXPECT_THAT(pass_heartbeats(1, {three}).at(0).holders, ElementsAre(one));
+}
+
+TEST_F(BesideWitness, TheWitnessStandsInForTheLeadersStalledDisk) {
+    lead();
+    ASSERT_TRUE(node.propose("a").ok());
+    node.receive(two, node.term(), accepted(3));
+    for (Duration waited = heartbeat; waited < timeout_min; waited += heartbeat) {
+        node.pass(heartbeat);
+        const std::uint64_t round = node.sent<Heartbeat>(three).back().body.round;
+        for (const NodeId peer : {two, three})
+            node.receive(peer, node.term(), HeartbeatReply{round, Index{peer == two ? 3U : 0U}});
+        EXPECT_THAT(node.core().holders(), IsEmpty());
+    }
+    node.pass(heartbeat);
+    EXPECT_THAT(node.core().holders(), ElementsAre(two));
+    EXPECT_TRUE(node.core().is_stood_in_for());
+}
+
+TEST_F(BesideWitness, ALeaderThatHasMissedTheWitnessTooSuspectsItsOwnLink) {
+    lead();
+    (void)pass_heartbeats(1, {two, three});
+    EXPECT_THAT(pass_heartbeats(3, {}), IsEmpty());
+    EXPECT_THAT(pass_heartbeats(2 * timeout_max / heartbeat - 5, {three}), IsEmpty());
+    EXPECT_THAT(pass_heartbeats(3, {three}).at(0).holders, ElementsAre(one));
+}
+
+TEST_F(BesideWitness, AClosedConnectionIsNoSignOfTheLeadersLink) {
+    lead();
+    (void)pass_heartbeats(1, {two, three});
+    (void)pass_heartbeats(3, {two});
+    (void)pass_heartbeats(1, {two, three});
+    node.lose(two);
+    EXPECT_THAT(node.only<WitnessRequest>(three).body.record.holders, ElementsAre(one));
+}
+
+TEST_F(BesideWitness, ACandidateThatIsBeingRemovedAsksTheWitnessLast) {
+    const Membership joint{.voters = {two, three, four}, .outgoing = {one, two, three}, .witnesses = {three}};
+    node.ask(two, 1, append(at(1, 1), {{at(1, 2), EntryType::membership, encode(joint)}}));
+    node.time_out();
+    node.ask(two, 2, VoteReply{true, true});
+    node.ask(three, 2, WitnessVote{{true, true}});
+    ASSERT_EQ(node.kind(), RoleKind::candidate);
+    EXPECT_EQ(node.sent<VoteRequest>(four).size(), 1U);
+    EXPECT_THAT(node.sent<VoteRequest>(three), IsEmpty());
+    node.ask(four, 2, VoteReply{false, true});
+    EXPECT_FALSE(node.only<VoteRequest>(three).body.pre);
+    node.ask(three, 2, WitnessVote{{false, true}});
+    EXPECT_EQ(node.kind(), RoleKind::leader);
+}
+
 TEST_F(BesideWitness, TheOnlyHolderGoesOnWithoutTheWitness) {
     lead();
     node.lose(two);
     acknowledge(node.only<WitnessRequest>(three).body.record);
-    const Instant heard = node.now();
     node.pass(3 * timeout_max);
-    EXPECT_EQ(node.core().quorum_heard(), heard);  // So the time of leases stands still.
+    EXPECT_EQ(node.core().quorum_heard(), node.now());  // So leases end.
     ASSERT_TRUE(node.read().ok());
     EXPECT_EQ(node.grants().size(), 1U);
     ASSERT_TRUE(node.propose("a").ok());

@@ -178,6 +178,24 @@ TEST(PeerFrames, AHeldLevelFollowsTheIdentityOfTheLog) {
     }
 }
 
+TEST(PeerFrames, TheFieldsForWitnessesFollowTheIdentityOfTheLog) {
+    const Greeting greeting{
+        .name = "n1", .is_witness = true, .unreached = {NodeId{5}}, .report = {6, 7, {"f", 8, 1}}};
+    const std::pair<PeerBody, const char*> cases[] = {
+        {message(raft::Heartbeat{Index{22}, 23, true}), "false] true]"},
+        {Forward{.commands = {}, .announced_bytes = 24}, "false] 24]"},
+        {greeting, R"(false] 0 0 true [5] [6 7 "f" 8 1]])"}};
+    for (const auto& [body, tail] : cases) {
+        EXPECT_THAT(oracle::read(encode_peer_frame(header_with_log(), body)), testing::EndsWith(tail));
+        for (const PeerHeader& sent : {header, header_with_log()}) {
+            const std::string bytes = encode_peer_frame(sent, body);
+            const auto frame = decode_peer_frame(bytes);
+            ASSERT_TRUE(frame.ok()) << frame.error().message;
+            EXPECT_EQ(encode_peer_frame(frame->header, frame->body), bytes);
+        }
+    }
+}
+
 TEST(PeerFrames, PassToAndFromReleasesWithFewerFields) {
     Forward forward = two_commands();
     forward.sent_us = 55;
@@ -225,8 +243,16 @@ TEST(PeerFrames, FieldsOfALaterVersionAreSkipped) {
     PeerHeader complete = header;
     complete.log.emplace();
     for (FrameExample& example : frame_examples()) {
-        if (auto* greeting = std::get_if<Greeting>(&example.body))
-            greeting->is_witness = true;  // the last field
+        // The last field of each kind is sent only if it is set.
+        if (auto* greeting = std::get_if<Greeting>(&example.body)) {
+            greeting->is_witness = true;
+            greeting->report.disk_free_bytes = 1;
+        }
+        if (auto* forward = std::get_if<Forward>(&example.body)) forward->announced_bytes = 1;
+        if (auto* sent = std::get_if<raft::Message>(&example.body)) {
+            if (auto* heartbeat = std::get_if<raft::Heartbeat>(&sent->body))
+                heartbeat->witness_stands_in = true;
+        }
         std::string bytes = encode_peer_frame(complete, example.body);
         // The longest array with a head of one byte needs a longer head.
         if (bytes[0] == '\x9f') bytes.replace(0, 1, std::string{'\xdc', 0, 15});

@@ -120,8 +120,47 @@ class Diagnosis {
                 add("blank-witness", "the witness " + witness.name + " " + complaint,
                     "A leader restores it once all other voters run. Start them, or remove those that are "
                     "gone; without a leader, see RECOVERY.md");
+            } else if (!witness.is_learner) {
+                check_record(witness);
             }
+            if (!witness.is_learner) check_report(witness);
         }
+    }
+
+    void check_record(const PeerStatus& witness) {
+        const wire::NodeStatus* leader = leader_in(survey_);
+        if (leader == nullptr || leader->witness_lacks_record == 0) return;
+        add("witness-record",
+            "the witness " + witness.name + " has not stored the record of the leader " + leader->name,
+            "Stop no member until it has. That takes a moment after an election; if it lasts, look at the "
+            "witness's log");
+    }
+
+    // Returns the member that has heard the voting witness last, or null.
+    [[nodiscard]] const wire::NodeStatus* nearest_to(NodeId witness) const {
+        const wire::NodeStatus* nearest = nullptr;
+        std::uint64_t silence_ms = 0;
+        for (const MemberReport* node : nodes_) {
+            const auto peer = std::ranges::find(node->status.peers, witness, &PeerStatus::id);
+            if (peer == node->status.peers.end() || node->status.witness_version.empty()) continue;
+            if (nearest != nullptr && peer->silence_ms >= silence_ms) continue;
+            nearest = &node->status;
+            silence_ms = peer->silence_ms;
+        }
+        return nearest;
+    }
+
+    // A silent witness is examined too, since its last report may say why it is silent.
+    void check_report(const PeerStatus& witness) {
+        const wire::NodeStatus* informant = nearest_to(witness.id);
+        if (informant == nullptr) return;
+        const wire::WitnessReport& report = informant->witness_report;
+        check_certificate(report.certificate, "the witness " + witness.name, *informant);
+        if (report.disk_free_bytes < report.disk_free_min_bytes)
+            add("disk-nearly-full",
+                "the disk of the witness " + witness.name + " has only " + size_text(report.disk_free_bytes) +
+                    " free",
+                "Make room there: the witness goes on, but may fail to start again on a full disk");
     }
 
     // Returns what a witness has told the members about itself, or nothing.
@@ -147,7 +186,13 @@ class Diagnosis {
             up += !witness.is_learner && !witness.is_silent() ? 1 : 0;
         }
         const std::string count = std::to_string(up) + " of " + std::to_string(voters) + " voters run";
-        if (informant() == nullptr) {
+        const bool waits_for_member = std::ranges::any_of(nodes_, [](const MemberReport* node) {
+            return std::ranges::count(node->status.alarms, wire::witness_alarm, &Alarm::type) > 0;
+        });
+        if (informant() == nullptr && waits_for_member && up > voters / 2) {
+            add("no-leader", "no member says that it leads, although " + count,
+                "The members that run may lack writes; the alarm WITNESS names the member that has them");
+        } else if (informant() == nullptr) {
             add("no-leader", "no member says that it leads; " + count,
                 "More than half of them must run and hear each other. If they cannot, see RECOVERY.md");
         } else if (up <= voters / 2 + 1) {
@@ -249,16 +294,7 @@ class Diagnosis {
                 "a stop of " + node.name + " will leave no backup in member/snap/db: " + node.export_warning,
                 "Back up with 'etcdctl snapshot save'. Or make room on the disk, or raise export-db-timeout "
                 "together with the time that the supervisor allows for a stop");
-        if (node.certificate_expires_soon != 0) {
-            const auto left = std::chrono::seconds{node.certificate_expiry_s} -
-                              std::chrono::milliseconds{node.time_of_day_ms};
-            add("certificate-expiry",
-                "a certificate in " + node.certificate_file + " of " + node.name +
-                    (left.count() > 0
-                         ? " expires in " + format_duration(std::chrono::floor<std::chrono::minutes>(left))
-                         : " has expired"),
-                "Renew it; the member reads the new file by itself");
-        }
+        check_certificate(node.certificate, node.name, node);
         if (node.state_rebuilds > 0)
             add("damaged-memory",
                 node.name + " has found damaged data in its memory, and has loaded its state again",
@@ -266,6 +302,20 @@ class Diagnosis {
         if (node.is_open_to_network)
             add("open-port", node.name + " has a port that is open to the network without keys",
                 "See kvctl keys --help");
+    }
+
+    // The clock of `informant` stands for that of the certificate's owner.
+    void check_certificate(const wire::CertificateStatus& certificate, const std::string& owner,
+                           const wire::NodeStatus& informant) {
+        if (certificate.expires_soon == 0) return;
+        const auto left =
+            std::chrono::seconds{certificate.expiry_s} - std::chrono::milliseconds{informant.time_of_day_ms};
+        add("certificate-expiry",
+            "a certificate in " + certificate.file + " of " + owner +
+                (left.count() > 0
+                     ? " expires in " + format_duration(std::chrono::floor<std::chrono::minutes>(left))
+                     : " has expired"),
+            "Renew it; the member reads the new file by itself");
     }
 
     void check_speed(const wire::NodeStatus& node) {
@@ -304,6 +354,9 @@ class Diagnosis {
         std::map<std::string, std::string> names;
         for (const MemberReport* node : nodes_)
             names[node->status.version] += " " + node->status.name;
+        for (const PeerStatus& witness : witnesses_in(survey_))
+            if (const wire::NodeStatus* informant = witness.is_learner ? nullptr : nearest_to(witness.id))
+                names[informant->witness_version] += " " + witness.name;
         if (names.size() < 2) return;
         std::string what = "the members run different releases:";
         for (const auto& [version, of] : names)

@@ -1,0 +1,135 @@
+#include "node/health/clean_stop.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "base/log.h"
+#include "node/health/succession.h"
+#include "raft/quorum.h"
+#include "wire/founding.h"
+
+namespace kvbus::node {
+namespace {
+
+// With the export of kvbus-etcd, a stop then fits into the 30 s that a kubelet allows.
+constexpr Duration catch_up_wait_max = std::chrono::seconds{10};
+
+// Beside a witness, a transfer to members that lose their quorum a moment later only does harm: the new
+// leader's first entries would keep the members that have stopped before from starting without it.
+bool leaves_quorum(const raft::Status& status, const raft::Membership& membership) {
+    return membership.witnesses.empty() || raft::reached_by_quorum(membership, [&](NodeId voter) {
+               const auto follower = std::ranges::find(status.followers, voter, &raft::FollowerStatus::id);
+               return follower != status.followers.end() && follower->heard_lately;
+           });
+}
+
+}  // namespace
+
+void CleanStop::begin(Instant now) {
+    replica_.core.begin_to_stop();
+    phase_ = phase_ == Phase::running && leads() ? Phase::choosing : Phase::complete;
+    catch_up_ends_ = now + catch_up_wait_max;
+    phase_ends_ = at_once;
+}
+
+void CleanStop::turn(Instant now) {
+    if (phase_ == Phase::running) return;
+    if (leads()) last_led_ = replica_.core.last();
+    for (Phase next = next_phase(now); next != phase_; next = next_phase(now)) {
+        phase_ = next;
+        phase_ends_ = end_of(phase_, now);
+        if (phase_ == Phase::releasing) replica_.core.release_witnesses();
+    }
+    if (phase_ == Phase::choosing) phase_ends_ = catch_up_ends_;
+}
+
+CleanStop::Phase CleanStop::next_phase(Instant now) {
+    const bool has_ended = now >= phase_ends_;
+    switch (phase_) {
+        case Phase::choosing:
+            return leads() ? choose_successor(now) : Phase::complete;
+        case Phase::transferring:
+            return watch_transfer(now);
+        case Phase::following:
+            if (has_first_entries_of_leader()) return Phase::lingering;
+            return has_ended || !replica_.core.role().leader ? Phase::complete : phase_;
+        case Phase::lingering:
+            return has_ended ? Phase::complete : phase_;
+        case Phase::releasing:
+            return has_ended || replica_.core.holders().empty() ? Phase::complete : phase_;
+        case Phase::running:
+        case Phase::complete:
+            break;
+    }
+    return phase_;
+}
+
+CleanStop::Phase CleanStop::choose_successor(Instant now) {
+    const raft::Status status = replica_.core.status();
+    const raft::Membership& membership = replica_.core.membership();
+    if (now >= catch_up_ends_ || !leaves_quorum(status, membership)) return Phase::releasing;
+    if (const auto best = best_successor(status, membership); best && replica_.core.hand_over(now, *best)) {
+        successor_ = *best;
+        log_info("member " + config_.name + " is to stop, and hands over its leadership to " +
+                 members_.name_of(successor_));
+        return Phase::transferring;
+    }
+    const bool may_catch_up =
+        std::ranges::any_of(status.followers, [&](const raft::FollowerStatus& follower) {
+            return follower.health != raft::Health::failed && follower.room == raft::Room::enough &&
+                   raft::may_lead(membership, follower.id);
+        });
+    return may_catch_up ? Phase::choosing : Phase::releasing;
+}
+
+CleanStop::Phase CleanStop::watch_transfer(Instant now) const {
+    const bool has_ended = now >= phase_ends_;
+    if (!leads()) {
+        if (!replica_.core.role().leader)
+            return has_ended ? Phase::complete : phase_;  // It may need this vote.
+        return replica_.core.membership().witnesses.empty() ? Phase::complete : Phase::following;
+    }
+    const raft::Status status = replica_.core.status();
+    const auto successor = std::ranges::find(status.followers, successor_, &raft::FollowerStatus::id);
+    if (successor == status.followers.end() || !successor->heard_lately) return Phase::choosing;
+    if (!has_ended) return phase_;
+    // A successor that has the whole log and does not campaign, or has failed, will not do better next time.
+    const bool needs_more_time = successor->match < status.last && successor->health != raft::Health::failed;
+    return needs_more_time ? Phase::choosing : Phase::releasing;
+}
+
+bool CleanStop::has_first_entries_of_leader() const {
+    if (replica_.applied.term != replica_.core.role().term) return false;
+    return config_.founding_id == 0 ||
+           wire::newest_epoch_of(replica_.core.applied_membership()).index > last_led_;
+}
+
+bool CleanStop::hears_witness() const {
+    return std::ranges::any_of(replica_.core.status().followers, [&](const raft::FollowerStatus& follower) {
+        return follower.heard_lately && members_.is_witness(follower.id);
+    });
+}
+
+Instant CleanStop::end_of(Phase phase, Instant now) const {
+    const Duration election_timeout = config_.raft.election_timeout_min;
+    const Duration exchange_max =
+        std::min(election_timeout, std::max<Duration>(std::chrono::seconds{2}, 4 * members_.round_trip()));
+    switch (phase) {
+        case Phase::choosing:
+            return catch_up_ends_;
+        case Phase::transferring:
+            return now + exchange_max;
+        case Phase::following:
+            return now + 2 * exchange_max;  // Two entries commit, one after the other.
+        case Phase::lingering:
+            return now + config_.raft.heartbeat_interval;
+        case Phase::releasing:
+            return hears_witness() ? now + 2 * election_timeout : now;
+        case Phase::running:
+        case Phase::complete:
+            break;
+    }
+    return now;
+}
+
+}  // namespace kvbus::node

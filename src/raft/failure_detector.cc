@@ -1,0 +1,120 @@
+#include "raft/failure_detector.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "base/mutant.h"
+#include "raft/leadership.h"
+
+namespace kvbus::raft {
+namespace {
+
+constexpr int heartbeats_of_silence = 4;
+// The slowest link that is not mistaken for a failure carries 8 Mbit/s to all followers together.
+constexpr Duration link_time_per_byte = std::chrono::microseconds{1};
+
+Duration time_since(const State& state, Instant then) {
+    return state.now - std::max(then, state.silence.resumed);
+}
+
+Duration idle_silence_max(const State& state) {
+    return heartbeats_of_silence * state.config.heartbeat_interval + state.election.round_trip;
+}
+
+// Beyond the long election timeout, the follower itself takes the link for dead.
+Duration silence_max(const State& state, const Progress& follower) {
+    const std::size_t receivers = state.leadership->followers.size() - state.leadership->witnesses.size();
+    const auto bytes = static_cast<Duration::rep>(
+        receivers * (follower.unacknowledged_bytes() + follower.activity.other_bytes));
+    if (mutated(Mutant::busy_link_counts_as_silence)) return idle_silence_max(state);
+    return idle_silence_max(state) + std::min(bytes * link_time_per_byte, state.config.election_timeout_max);
+}
+
+// A member that needs longer than this for one sync, or for one round, delays clients as much as an election.
+Duration delay_max(const State& state) {
+    if (mutated(Mutant::slow_disk_counts_as_failed)) return idle_silence_max(state);
+    return state.config.election_timeout_min + state.election.round_trip;
+}
+
+bool has_stalled(const State& state, const StallTimer& timer) {
+    return timer.since() != never && time_since(state, timer.since()) >= delay_max(state);
+}
+
+}  // namespace
+
+// Only a reply to a heartbeat proves a stall, since the entries that were sent before it have arrived.
+void note_heartbeat_reply(State& state, Progress& follower, const HeartbeatReply& reply) {
+    Activity& activity = follower.activity;
+    activity.answered = state.now;
+    if (reply.round >= activity.other_bytes_round) activity.other_bytes = 0;
+    const bool has_left_link = reply.last > follower.match() && follower.reported_last() <= follower.match();
+    if (has_left_link) activity.stall.advanced();  // From now on, the entry waits for the disk.
+    activity.is_stalled = activity.is_stalled || has_stalled(state, activity.stall);
+}
+
+void note_advance(State& state, Progress& follower, std::uint64_t bytes) {
+    Activity& activity = follower.activity;
+    activity.answered = activity.advanced = state.now;
+    activity.delivered_bytes += bytes;
+    activity.stall.advanced();
+    activity.is_stalled = false;
+}
+
+void note_other_traffic(State& state, Progress& follower, std::uint64_t bytes) {
+    constexpr std::uint64_t bytes_max = std::uint64_t{1} << 32;  // The figure may come from the follower.
+    Activity& activity = follower.activity;
+    activity.other_bytes = std::min(activity.other_bytes + std::min(bytes, bytes_max), bytes_max);
+    activity.other_bytes_round = state.leadership->round + 1;
+}
+
+void note_absent_voters(State& state, NodeId lost_leader) {
+    if (state.leadership->witnesses.empty()) return;
+    for (Progress& follower : state.leadership->followers) {
+        if (!may_lead(state.membership(), follower.id()) || state.election.tally.has_answered(follower.id()))
+            continue;
+        follower.hear(state.election.campaign_began);
+        follower.activity.answered = state.election.campaign_began;
+        if (follower.id() == lost_leader) follower.lost();
+    }
+}
+
+void update_health(State& state) {
+    LeaderState& leadership = *state.leadership;
+    const Index last = state.log.last().index;
+    leadership.own_stall.update(state.now, state.log.durable() < last);
+    // A new leader may not know yet how much of its log is committed.
+    const Index committed = std::max(state.commit, leadership.elected_with.index);
+    for (Progress& follower : leadership.followers) {
+        const bool is_silent =
+            follower.is_lost() || silence_of(state, follower) >= silence_max(state, follower);
+        Activity& activity = follower.activity;
+        if (!leadership.witnesses.empty() && is_witness(state.membership(), follower.id())) {
+            activity.tracker.update({.now = state.now, .has_failed = is_silent}, delay_max(state));
+            continue;
+        }
+        // A silent member gets the whole time for its next sync once it answers again.
+        activity.stall.update(state.now, follower.match() < last && !is_silent);
+        activity.tracker.update({.now = state.now,
+                                 .match = follower.match(),
+                                 .committed = committed,
+                                 .has_failed = is_silent || activity.is_stalled,
+                                 .needs_snapshot = follower.mode() == Mode::snapshot},
+                                delay_max(state));
+    }
+}
+
+bool answers_promptly(const State& state, const Progress& follower) {
+    const Duration usual =
+        idle_silence_max(state) - heartbeats_of_silence / 2 * state.config.heartbeat_interval;
+    return state.now - follower.heard() < usual;
+}
+
+Duration silence_of(const State& state, const Progress& follower) {
+    return time_since(state, follower.activity.answered);
+}
+
+bool is_own_disk_stalled(const State& state) {
+    return has_stalled(state, state.leadership->own_stall);
+}
+
+}  // namespace kvbus::raft

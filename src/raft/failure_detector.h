@@ -1,0 +1,29 @@
+// Decides at a leader which members have failed, and keeps their health up to date (health.h). Only a leader
+// may call these functions.
+//
+// Heartbeats and their replies share connections with entries and forwarded writes, and wait behind them. So
+// a member is allowed a longer silence while many bytes are on its link. A pause of the leader itself counts
+// against nobody.
+#pragma once
+
+#include "raft/state.h"
+
+namespace kvbus::raft {
+
+// Call it before Progress sees the reply.
+void note_heartbeat_reply(State& state, Progress& follower, const HeartbeatReply& reply);
+// The follower has acknowledged new entries, has moved a probe on, or has asked for a part of a snapshot.
+void note_advance(State& state, Progress& follower, std::uint64_t bytes);
+void note_other_traffic(State& state, Progress& follower, std::uint64_t bytes);
+// Voters that have not answered the campaign are silent already. Otherwise a failover would take longer.
+void note_absent_voters(State& state, NodeId lost_leader);
+
+// Call it once after each round of inputs.
+void update_health(State& state);
+
+// Whether the follower has answered as recently as a member with a good link always has.
+[[nodiscard]] bool answers_promptly(const State& state, const Progress& follower);
+[[nodiscard]] Duration silence_of(const State& state, const Progress& follower);
+[[nodiscard]] bool is_own_disk_stalled(const State& state);
+
+}  // namespace kvbus::raft

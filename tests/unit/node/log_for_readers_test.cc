@@ -1,0 +1,59 @@
+// The leader keeps its log through snapshots for a follower that advances.
+#include "unit/node/snapshot_fixture.h"
+
+namespace kvbus::node::testing {
+namespace {
+
+class SlowReader : public Snapshots {
+  protected:
+    void fall_behind_two_snapshots() {
+        write_much();
+        cluster.disk(3).held = true;
+        acknowledged = status(3).durable;
+        for (int i = 0; i < 3; ++i)
+            write_much();
+        ASSERT_GT(status(1).snapshot_index, acknowledged + 40);
+    }
+    std::uint64_t acknowledged = 0;
+};
+
+TEST_F(SlowReader, KeepsTheLeadersLog) {
+    fall_behind_two_snapshots();
+    EXPECT_EQ(status(1).log_start, acknowledged);
+    cluster.disk(3).held = false;
+    write_much();
+    write_much();
+    EXPECT_GT(status(1).log_start, acknowledged + 100) << "the next snapshot drops it";
+    EXPECT_EQ(status(3).snapshots_installed, 0U);
+}
+
+TEST_F(SlowReader, KeepsNoLogOnceItHasStoppedAdvancing) {
+    fall_behind_two_snapshots();
+    cluster.advance(std::chrono::seconds{5});
+    write_much();
+    write_much();
+    EXPECT_GT(status(1).log_start, acknowledged);
+}
+
+TEST_F(SlowReader, KeepsNoLogOnADiskWithoutSpaceToSpare) {
+    cluster.disk(1).free_bytes = 60 << 20;
+    fall_behind_two_snapshots();
+    EXPECT_GT(status(1).log_start, acknowledged);
+}
+
+TEST_F(Snapshots, KeepTheLogOfAnAbsentMemberWhileItIsSmallerThanHalfTheState) {
+    for (int i = 0; i < 10; ++i)
+        write_much();
+    cut_off(3);
+    const std::uint64_t acknowledged = status(3).durable;
+    for (int i = 0; i < 3; ++i)
+        write_much();
+    ASSERT_GT(status(1).snapshot_index, acknowledged + 40);
+    EXPECT_EQ(status(1).log_start, acknowledged);
+    for (int i = 0; i < 12; ++i)
+        write_much();
+    EXPECT_GT(status(1).log_start, acknowledged);
+}
+
+}  // namespace
+}  // namespace kvbus::node::testing
