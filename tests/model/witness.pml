@@ -6,30 +6,14 @@
  *   OLD_VOTERS, NEW_VOTERS  masks, in which the witness is 16; if they differ, a leader may change from one to the other
  *   TERMS, ENTRIES, RECORDS the highest term, the longest log, and the records of all leaders together
  *   LOSSES                  how often the witness may lose its disk
+ *   STOPS                   1 if a leader may stop cleanly, or 0
  *   WITHOUT                 the rule that is removed, or 0
  */
 
-#define ONE_VOTE 1
-#define FLOOR 2
-#define HOLDERS 3
-#define RECORD_OUTLASTS_VOTE 4
-#define CURRENT_TERM 5
-#define RECORD_ORDER 6
-#define SYNC_FIRST 7
-#define WAIT_FOR_ACKNOWLEDGEMENT 8
-#define STOP_COUNTING 9
-#define ALL_HOLDERS 10
-#define FLOOR_COVERS_COMMIT 11
-#define FLOOR_COVERS_ELECTION 12
-#define BLANK_ABSTAINS 13
-#define ALL_CONFIRM 14
-#define INCARNATION 15
-#define RULE(rule) (WITHOUT != rule)
+#include "rules.pml"
 
 /* A set of voters is a mask. */
-#define BIT(member) (1 << (member))
 #define WITNESS BIT(4)
-#define HAS(set, member) (((set) >> (member)) & 1)
 #define SIZE(set) (HAS(set, 0) + HAS(set, 1) + HAS(set, 2) + HAS(set, 3) + HAS(set, 4))
 #define CONTAINS(set, subset) (((set) & (subset)) == (subset))
 
@@ -40,6 +24,7 @@
 #define IS_QUORUM(set, phase) \
     ((phase == NEW || IS_MAJORITY(set, OLD_VOTERS)) && (phase == OLD || IS_MAJORITY(set, NEW_VOTERS)))
 #define DATA_VOTERS(phase) (((phase == NEW -> 0 : OLD_VOTERS) | (phase == OLD -> 0 : NEW_VOTERS)) & ~WITNESS)
+#define LASTING_VOTERS(phase) ((phase == NEW -> NEW_VOTERS : OLD_VOTERS) & (phase == OLD -> OLD_VOTERS : NEW_VOTERS))
 
 /* An entry's id orders logs as an election does. The id of its last entry names a whole log. */
 #define ID(term, index) ((term) * (ENTRIES + 1) + (index))
@@ -76,6 +61,7 @@ byte committed[TERMS + 1];
 typedef Record { byte of_term, of_holders, floor, for_incarnation };
 Record sent[RECORDS + 1];
 byte sent_count;
+byte record_at_stop; /* the last record of the leader that has stopped cleanly */
 
 /* The witness. Only `received` is not on its disk. */
 byte witness_term;
@@ -89,7 +75,11 @@ byte incarnation;
 #define WITNESS_FOLLOWS(set, m) \
     (holders[m] != 0 && (RULE(ALL_HOLDERS) -> CONTAINS(set, holders[m]) : ((set) & holders[m]) != 0))
 #define WITH_WITNESS(set, m) (WITNESS_FOLLOWS(set, m) -> (set) | WITNESS : (set))
-#define COUNTED_VOTES(m) (needed[m] == 0 || (votes[m] & needed[m]) != 0 -> votes[m] : votes[m] & ~WITNESS)
+#define REACHES_FLOOR(m) (log[m] >= sent[stored].floor || !RULE(FLOOR))
+#define NEEDED_BY(m) (TERM_OF(log[m]) <= sent[stored].of_term && RULE(HOLDERS) -> sent[stored].of_holders : 0)
+#define ASKS_WITNESS(m) \
+    (HAS(LASTING_VOTERS(phase_at[log[m]]), m) || IS_QUORUM(votes[m] | WITNESS, phase_at[log[m]]) || !RULE(WITNESS_LAST))
+#define COUNTED(voters, one_of) (one_of == 0 || ((voters) & one_of) != 0 -> (voters) : (voters) & ~WITNESS)
 #define LEADER_PHASE(m) phase_at[last[term[m]]]
 
 hidden byte i, j;
@@ -157,16 +147,16 @@ end:
         role[m] = CANDIDATE; has_voted[m] = true; votes[m] = BIT(m)
     }
     :: d_step { /* The witness votes for it. */
-        role[m] == CANDIDATE && (votes[m] & WITNESS) == 0 && received == 0 &&
+        role[m] == CANDIDATE && (votes[m] & WITNESS) == 0 && ASKS_WITNESS(m) && received == 0 &&
         (!is_blank || !RULE(BLANK_ABSTAINS)) &&
         (witness_term < term[m] || (witness_term == term[m] && (!witness_has_voted || !RULE(ONE_VOTE)))) &&
-        (log[m] >= sent[stored].floor || !RULE(FLOOR)) ->
-        needed[m] = (TERM_OF(log[m]) <= sent[stored].of_term && RULE(HOLDERS) -> sent[stored].of_holders : 0);
+        REACHES_FLOOR(m) ->
+        needed[m] = NEEDED_BY(m);
         witness_term = term[m]; witness_has_voted = true; votes[m] = votes[m] | WITNESS;
         stored = (RULE(RECORD_OUTLASTS_VOTE) -> stored : 0)
     }
     :: d_step { /* It wins. */
-        role[m] == CANDIDATE && IS_QUORUM(COUNTED_VOTES(m), phase_at[log[m]]) ->
+        role[m] == CANDIDATE && IS_QUORUM(COUNTED(votes[m], needed[m]), phase_at[log[m]]) ->
         assert(!has_leader[term[m]]); /* Election Safety */
         role[m] = LEADER; votes[m] = 0; needed[m] = 0;
         has_leader[term[m]] = true; elected_with[term[m]] = log[m]; last[term[m]] = log[m];
@@ -245,6 +235,28 @@ end:
     od
 }
 
+/* Member m stops cleanly as the leader, or starts again after some leader has done so. */
+#define STOPPED_TERM sent[record_at_stop].of_term
+proctype clean_stop(byte m) {
+end:
+    do
+    :: d_step {
+        role[m] == LEADER && record_at_stop == 0 && sent_count < RECORDS ->
+        if
+        :: RULE(RELEASE_AT_STOP) -> send_record(m, 0)
+        :: else
+        fi;
+        record_at_stop = latest_record[m]; become_follower(m)
+    }
+    :: d_step { /* The vote of the witness suffices for a member that has all that the leader had to keep. */
+        record_at_stop != 0 && stored == record_at_stop &&
+        LOG_HAS(log[m], committed[STOPPED_TERM]) && LOG_HAS(log[m], elected_with[STOPPED_TERM]) ->
+        i = NEEDED_BY(m);
+        assert(REACHES_FLOOR(m) && IS_QUORUM(COUNTED(BIT(m) | WITNESS, i), phase_at[log[m]]))
+    }
+    od
+}
+
 proctype receive(byte serial) {
 end:
     do
@@ -293,6 +305,10 @@ init {
         for (a : 1 .. RECORDS) { run receive(a) }
         for (m : 0 .. MEMBERS - 1) {
             run member(m);
+            if
+            :: STOPS -> run clean_stop(m)
+            :: else
+            fi;
             for (a : 0 .. MEMBERS - 1) {
                 if
                 :: a != m -> run vote(m, a)
