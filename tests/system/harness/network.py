@@ -69,6 +69,7 @@ class Links:
         self._ports: dict[str, set[int]] = {}
         self._cuts: list[tuple[str, str]] = []  # sender and receiver; overlapping partitions list a link twice
         self._distant: set[str] = set()
+        self._loss_percent: dict[str, int] = {}
         self._table = f"table inet cluster{next(_ids)}"
         self._lock = threading.Lock()
         self._install()
@@ -110,6 +111,12 @@ class Links:
             self._distant = set(members)
             self._install()
 
+    def set_loss(self, member: str, percent: int) -> None:
+        """Drops this share of the packets between the member and the others, at random."""
+        with self._lock:
+            self._loss_percent[member] = percent
+            self._install()
+
     def close(self) -> None:
         _run("nft -f -", f"delete {self._table}")
 
@@ -118,8 +125,12 @@ class Links:
         for sender, receiver in itertools.permutations(self.groups, 2):
             is_delayed = CONDITION.round_trip_ms or self._distant & {sender, receiver}
             mark = DROPPED if (sender, receiver) in self._cuts else DELAYED if is_delayed else 0
-            rules += [f"ct mark {self.groups[sender]} tcp dport {self._ports[receiver]} meta mark set {mark}",
-                      f"ct mark {self.groups[receiver]} tcp sport {self._ports[sender]} meta mark set {mark}"]
+            loss = max(self._loss_percent.get(member, 0) for member in (sender, receiver))
+            for packets in (f"ct mark {self.groups[sender]} tcp dport {self._ports[receiver]}",
+                            f"ct mark {self.groups[receiver]} tcp sport {self._ports[sender]}"):
+                rules.append(f"{packets} meta mark set {mark}")
+                if loss:
+                    rules.append(f"{packets} numgen random mod 100 < {loss} meta mark set {DROPPED}")
         # A packet is dropped on arrival, since TCP would notice a drop on departure.
         _run("nft -f -", self._table, f"flush {self._table}", self._table + " {",
              "chain departure { type route hook output priority 0;", *rules, "}",
