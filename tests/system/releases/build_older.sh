@@ -1,7 +1,8 @@
 #!/bin/sh
 # Builds the oldest supported release from this repository's history into BUILD/older, unless it is there.
 # With KVBUS_TEST_RELEASE=previous it builds release 0.12.5 instead, into BUILD/previous; `recent` is
-# release 0.18.1, and `soaked` release 0.23.1. Each may be a link to a checkout that is already built.
+# release 0.18.1, `soaked` release 0.23.1, and `first_witness` release 0.28.5.
+# Each may be a link to a checkout that is already built.
 # Usage: build_older.sh SOURCE BUILD. Exits 77 (skipped) without the history.
 set -eu
 launcher=''
@@ -10,6 +11,7 @@ case ${KVBUS_TEST_RELEASE:=older} in
     previous) commit=3d9156d gateway=kvetcd ;;
     recent) commit=27ffc37 gateway=kvetcd launcher=kvbus-etcd ;;
     soaked) commit=934afcc gateway=kvetcd launcher=kvbus-etcd ;;
+    first_witness) commit=00f47e9b gateway=kvetcd launcher=kvbus-etcd ;;
 esac
 source=$1 build=$2
 

@@ -10,23 +10,19 @@ from contextlib import closing, contextmanager
 from conditions.forms import KvbusEtcdForm
 from etcd_member.kubernetes import kubernetes_program
 from harness.certificates import issue_host
-from harness.cluster import BOUNDS_SPEED, SLOW_DISK, wait_for
+from harness.cluster import BOUNDS_SPEED, wait_for
 from harness.conditions import HOST
 from harness.ports import reserve_ports
 from harness.writer import Writer
-from witness.fixture import assert_waits_for, await_release, count_keys, found_with_witness, leader_first, put
+from witness.fixture import STALL_MS, SlowDisks, assert_waits_for, await_release, count_keys, found_with_witness, leader_first, put
 
 ROUND_TRIP_MS = 300
 STEADY_SECONDS = 21  # After a stall, members wait for the whole election timeout for this long (raft/silence.h).
 MAPS = "/api/v1/namespaces/default/configmaps"
 
 
-class Latency(KvbusEtcdForm):
+class Latency(SlowDisks, KvbusEtcdForm):
     partitions = True
-
-    def run_member(self, name, *flags, **options):
-        prefix = ["env", f"LD_PRELOAD={SLOW_DISK}", f"KVBUS_TEST_SYNC_DELAY={self.dir}/{name}.delay"]
-        return super().run_member(name, *flags, prefix=prefix, **options)
 
     def median_ms(self, call):
         times = []
@@ -43,7 +39,7 @@ class Latency(KvbusEtcdForm):
         for _ in range(9 if BOUNDS_SPEED else 1):
             for witness in ("near", "distant", "stalled"):
                 self.links.set_distant(["w"] if witness == "distant" else [], ROUND_TRIP_MS)
-                (self.dir / "w.delay").write_text("60000" if witness == "stalled" else "0")
+                self.delay_syncs("w", STALL_MS if witness == "stalled" else 0)
                 writes.setdefault(witness, []).append(self.median_ms(lambda: client.Put(key=b"a", value=bytes(256))))
                 reads.setdefault(witness, []).append(self.median_ms(lambda: client.Range(key=b"a")))
         for kind, rounds in (("write", writes), ("read", reads)):
@@ -68,9 +64,9 @@ class Latency(KvbusEtcdForm):
         for position in (1, 0):
             await_release(self)
             order = leader_first(self)
-            (self.dir / f"{order[position]}.delay").write_text("600000")
+            self.delay_syncs(order[position], STALL_MS)
             put(self, order[1 - position], b"k%d" % position)
-            (self.dir / f"{order[position]}.delay").write_text("0")
+            self.delay_syncs(order[position], 0)
         self.assertEqual(count_keys(self, "n1"), 2)
 
 

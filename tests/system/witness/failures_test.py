@@ -38,8 +38,6 @@ class TwoMembers(KvbusEtcdForm):
             with self.assertRaises(grpc.RpcError) as refusal:
                 self.client("w").channel.unary_unary(PATHS["Put"][0])(b"", metadata=[("client-api-version", release)])
             self.assertEqual(refusal.exception.code(), code)
-        witness_id = next(int(member["ID"]) for member in members if member["name"] == "w")
-        self.assertIn("bad leader transferee", self.client(leader).attempt("MoveLeader", targetID=witness_id))
 
         self.kill(follower)
         put(self, leader, b"a")

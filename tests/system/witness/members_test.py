@@ -4,7 +4,7 @@ import shutil
 
 from conditions.forms import KvbusEtcdForm, KvdForm, answer, kvctl_at
 from etcd_member.fixture import KVBUS_ETCD
-from harness.cluster import KVD, REMOVED_STATUSES, wait_for
+from harness.cluster import KVD, PATIENCE, REMOVED_STATUSES, wait_for
 from harness.conditions import HOST
 from harness.writer import Writer
 from releases.soak_test import OldRelease
@@ -142,6 +142,20 @@ class Settings(KvbusEtcdForm):
         self.await_metric("w", "kvbus_raft_has_leader", bool)
         self.stop("w")
         self.assertNotIn("member/snap/db", self.log("w"))
+
+    def test_the_setting_with_etcds_prefix_is_refused(self):
+        self.env["ETCD_WITNESS"] = "true"
+        member = self.run_member("n1", wait=False)
+        self.assertGreater(member.wait(PATIENCE), 0)
+        self.assertIn("KVD_WITNESS", self.log("n1"))
+
+    def test_initial_witness_counts_only_at_the_first_start(self):
+        """The witness has been replaced by one of another name, and only initial-cluster was rewritten."""
+        found_with_witness(self)
+        put(self, "n1", b"a")
+        self.stop("n2")
+        self.run_member("n2", *self.first_start("n2", ["n1", "n2", "w2"]), "--initial-witness=w")
+        self.assertEqual(count_keys(self, "n2"), 1)
 
     def test_a_directory_keeps_its_role(self):
         found_with_witness(self)

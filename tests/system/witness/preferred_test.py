@@ -3,7 +3,7 @@ import time
 
 from conditions.forms import KvbusEtcdForm, kvctl_at
 from harness.cluster import wait_for
-from witness.fixture import leader_first
+from witness.fixture import leader_first, put
 
 WAIT_SECONDS = 15
 PRIORITY = "--leader-priority=5"
@@ -27,6 +27,21 @@ class Moves(KvbusEtcdForm):
         term = term_of(self)
         time.sleep(2 * WAIT_SECONDS + 5)  # The short leadership has doubled the wait.
         self.assertEqual((leader_first(self)[0], term_of(self)), ("n1", term))
+
+
+class HalfConnected(KvbusEtcdForm):
+    partitions = True
+
+    def test_the_preferred_member_leads_only_once_it_hears_all_members(self):
+        start_without_preferred_leader(self)
+        leader, *followers = leader_first(self)
+        self.links.cut(["n3"], set(followers) - {"n3"})
+        time.sleep(WAIT_SECONDS + 7)  # The preferred member has been healthy for long enough.
+        self.assertEqual(leader_first(self)[0], leader)
+        for name in self.names:
+            put(self, name, b"a")
+        self.links.heal()
+        wait_for(lambda: leader_first(self)[0] == "n3", self.logs)
 
 
 class Restarts(KvbusEtcdForm):
