@@ -4,10 +4,10 @@ import time
 from etcd_api.fixture import b64, text_of
 from etcd_api.grpc_client import PATHS, TYPES
 from harness.cluster import SLOW_DISK
-from overload.fixture import ThreeMembers
+from overload.fixture import OverloadCase
 
 
-class Abandoned(ThreeMembers):
+class Abandoned(OverloadCase):
     def cut_off_follower(self):
         self.start_cluster()
         self.links.cut([self.follower])
@@ -64,7 +64,7 @@ class Abandoned(ThreeMembers):
         self.check_that_it_stays_dead()
 
 
-class LastMember(ThreeMembers):
+class LastMember(OverloadCase):
     """The follower's disk is slow, so the others commit a change long before the follower could apply it."""
 
     def setUp(self):
@@ -75,8 +75,8 @@ class LastMember(ThreeMembers):
         (self.dir / f"{self.follower}.slow").write_text("1000")
 
     def keys_without_the_others(self):
-        self.kill(self.leading)
-        self.kill(self.other)
+        for name in self.others:
+            self.kill(name)
         return [text_of(record["key"]) for record in self.last.Range(key=b"a", range_end=b"z", serializable=True).get("kvs", [])]
 
     def test_it_serves_a_put_that_it_has_acknowledged(self):

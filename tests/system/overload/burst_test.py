@@ -2,22 +2,22 @@
 import json
 
 from harness.cluster import IS_SANITIZED
-from overload.fixture import Load, ThreeMembers
+from overload.fixture import MEMBERS, Load, OverloadCase
 from overload.resources import limit_links, share_one_core
 
 
-class Burst(ThreeMembers):
+class Burst(OverloadCase):
     def burst(self, is_native):
         """The steady puts take 40 % of the leader's link, and the burst is 2 s of work."""
         self.start_cluster()
-        limit_links(self, 40)
+        limit_links(self, 20 * (MEMBERS - 1))
         endpoint = self.endpoint(self.follower, is_native)
         quiet = Load(endpoint, "mixed:10:6", timeout_ms=20_000)
         load = Load(endpoint, "rate:10:1", "rate:1000:0.05", "rate:10:5", value_bytes=100_000, timeout_ms=20_000).wait()
         self.assertEqual((load.failures(), quiet.wait().failures()), ({}, {}))
 
         sent = int(self.sh("tc -s class show dev lo | awk '/Sent/ { sum += $2 } END { print sum }'"))
-        needed = 3 * 100_000 * load.outcomes()["ok"]  # to the leader, and from there to both followers
+        needed = MEMBERS * 100_000 * load.outcomes()["ok"]  # to the leader, and from there to all followers
         self.assertLess(sent, 1.5 * needed, "writes were sent more than once")
 
     def test_through_etcds_api(self):
@@ -27,7 +27,7 @@ class Burst(ThreeMembers):
         self.burst(True)
 
 
-class Flood(ThreeMembers):
+class Flood(OverloadCase):
     def test_small_calls_are_refused_at_their_headers_and_not_applied(self):
         pinned = share_one_core(self, 2)
         self.start_cluster(prefix=lambda name: pinned)

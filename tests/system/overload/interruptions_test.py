@@ -2,11 +2,10 @@
 import signal
 import time
 
-from etcd_member.fixture import NAMES
-from overload.fixture import ThreeMembers
+from overload.fixture import NAMES, OverloadCase, is_witness
 
 
-class Interruptions(ThreeMembers):
+class Interruptions(OverloadCase):
     def open_streams(self):
         self.start_cluster()
         client = self.strict_client(self.follower)
@@ -18,7 +17,8 @@ class Interruptions(ThreeMembers):
         self.check_streams()
 
     def check_streams(self):
-        self.eventually(f"etcdctl --endpoints {self.endpoint(self.other)} put k v")
+        other = [name for name in self.others if not is_witness(name)][-1]
+        self.eventually(f"etcdctl --endpoints {self.endpoint(other)} put k v")
         self.assertIn("events", self.watch.next())
         self.assertIn("TTL", self.renewals.send(ID=self.lease).next())
 
@@ -36,11 +36,11 @@ class Interruptions(ThreeMembers):
             self.assertIn("TTL", self.renewals.next())
             self.check_streams()
 
-    def test_streams_outlast_a_restart_of_both_other_members(self):
+    def test_streams_outlast_a_restart_of_all_other_members(self):
         self.open_streams()
-        for name in (self.leading, self.other):
+        for name in self.others:
             self.kill(name)
-        for name in (self.leading, self.other):
+        for name in self.others:
             self.run_member(name, wait=False)
         self.check_streams()
 
@@ -58,7 +58,7 @@ class Interruptions(ThreeMembers):
 
     def test_etcdctl_watches_through_a_rolling_restart(self):
         self.start_cluster()
-        everywhere = "etcdctl --endpoints " + ",".join(map(self.endpoint, NAMES))
+        everywhere = "etcdctl --endpoints " + ",".join(self.endpoint(name) for name in NAMES if not is_witness(name))
         self.background("watcher", f"{everywhere} watch --prefix key --rev 1")
         for turn, name in enumerate(2 * NAMES):
             self.stop(name)

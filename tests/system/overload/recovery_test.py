@@ -7,11 +7,10 @@ import sys
 import unittest
 
 from etcd_api.fixture import figure_of
-from etcd_member.fixture import NAMES
 from harness.cluster import BOUNDS_SPEED
 from harness.conditions import HOST
-from overload.fixture import IS_ETCD, Load, ThreeMembers
-from overload.resources import limit_links, mount_slow_disks, share_one_core
+from overload.fixture import IS_ETCD, NAMES, Load, OverloadCase, names_of
+from overload.scarcities import ScarceDisk, ScarceLink, ScarceMemory, ScarceProcessor
 
 CALM, OVERLOAD, RECOVERY = 4, 20, 5  # seconds
 END = CALM + OVERLOAD + RECOVERY + CALM
@@ -19,7 +18,6 @@ END = CALM + OVERLOAD + RECOVERY + CALM
 
 class OverloadThenRecover:
     """The quiet client is on the flooded member, and keeps a lease of 3 s alive."""
-    value_bytes, in_flight = 100_000, 32
     longest_ms = 5000  # of a quiet call
     control = None  # the members of an equal cluster by role, if that measures the capacity during the overload
 
@@ -86,40 +84,23 @@ class OverloadThenRecover:
         """Only a member with a budget has a bound."""
 
 
-class Link(OverloadThenRecover, ThreeMembers):
-    def start_scarce(self):
-        self.start_cluster()
-        limit_links(self, 40)
+class Link(ScarceLink, OverloadThenRecover, OverloadCase):
+    pass
 
 
-class Disk(OverloadThenRecover, ThreeMembers):
+class Disk(ScarceDisk, OverloadThenRecover, OverloadCase):
     longest_ms = 2000  # The state reaches the size at which all members measure their disks for the export.
 
-    def start_scarce(self):
-        disks = mount_slow_disks(self, NAMES, 10)
-        self.start_cluster(flags_of=lambda name: [f"--data-dir={disks / name}/data"])
-        for name in NAMES:
-            (self.dir / f"{name}.etcd").symlink_to(disks / name / "data")
 
-
-class Processor(OverloadThenRecover, ThreeMembers):
+class Processor(ScarceProcessor, OverloadThenRecover, OverloadCase):
     """The speed of a shared host drifts by a third within a minute, so the offered load and the result are relative to a control on the same core."""
-    value_bytes, in_flight = 256, 1000
 
-    def start_scarce(self):
-        prefix = [*share_one_core(self, 2), "nice", "-n", "5"]
-        self.start_cluster(names=["c1", "c2", "c3"], prefix=lambda name: prefix)
+    def start_on_core(self, prefix):
+        self.start_cluster(names=names_of(letter="c"), prefix=lambda name: prefix)
         self.control = {"leading": self.leading, "follower": self.follower}
-        self.start_cluster(prefix=lambda name: prefix)
+        super().start_on_core(prefix)
 
 
-class Memory(OverloadThenRecover, ThreeMembers):
-    """A second of the overload is as large as the whole budget. etcd runs without one."""
-    budget_mib = 128
-
-    def start_scarce(self):
-        self.start_cluster(*[f"--memory-budget={self.budget_mib}MiB"] * (not IS_ETCD))
-        limit_links(self, 700)
-
+class Memory(ScarceMemory, OverloadThenRecover, OverloadCase):
     def check_peak(self, mebibytes):
         self.assertLessEqual(mebibytes, self.budget_mib)

@@ -21,6 +21,10 @@ def limit_links(case, megabits):
     case.sh("nft -f -", "\n".join(chain).encode())
 
 
+def lift_link_limits(case):
+    case.sh("tc qdisc replace dev lo root handle 2: pfifo")
+
+
 def mount_slow_disks(case, names, megabytes_per_second):
     """Returns the directory that has a file system for each name."""
     program = BUILD / "compare/slowdisk"
