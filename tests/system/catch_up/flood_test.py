@@ -1,0 +1,47 @@
+"""A member that is behind catches up, although a flood would use the leader's whole link for ever."""
+from conditions.forms import answer, wait_until_ready
+from harness.bulk_writer import BulkWriter
+from harness.cluster import wait_for
+from overload.fixture import OverloadCase, names_of
+from overload.resources import limit_links
+from witness.fixture import assert_has_keys, is_released
+
+LINK_MEGABITS = 80
+BACKLOG_PUTS = 100  # 10 MB
+
+
+class EndlessFlood(OverloadCase):
+    clients_wait_for_ready = True
+
+    def await_puts(self, flood, count):
+        goal = len(flood.acknowledged) + count
+        wait_for(lambda: len(flood.acknowledged) >= goal, lambda: f"the flood's puts{self.logs()}")
+
+    def test_a_learner_is_promoted(self):
+        self.start_cluster(names=names_of(3))
+        learner_url = self.peer_url("m4")
+        limit_links(self, LINK_MEGABITS)
+        flood = BulkWriter(self, self.leading)
+        self.await_puts(flood, BACKLOG_PUTS)
+        client = self.client(self.leading)
+        learner = int(answer(self, client, "MemberAdd", peerURLs=[learner_url], isLearner=True)["member"]["ID"])
+        self.run_member("m4", *self.first_start("m4", self.ports), "--initial-cluster-state=existing", wait=False)
+        self.eventually(f"etcdctl --endpoints {self.endpoint(self.leading)} member promote {learner:x}")
+        wait_until_ready(self, "m4")
+        self.await_puts(flood, BACKLOG_PUTS)
+        assert_has_keys(self, "m4", flood.stop())
+
+    def test_a_member_returns_beside_a_witness(self):
+        self.start_cluster(names=names_of(2))
+        limit_links(self, LINK_MEGABITS)
+        self.kill(self.follower)
+        BulkWriter(self, self.leading, count=BACKLOG_PUTS).wait()
+        # Without a follower, nothing but this rate bounds the backlog. It is three times what the link carries.
+        flood = BulkWriter(self, self.leading, rate=3 * LINK_MEGABITS * 1e6 / 8 / 100_000)
+        self.launch(self.follower)
+        wait_for(lambda: all(is_released(self, name) for name in self.names), lambda: f"the follower to catch up{self.logs()}")
+        wait_until_ready(self, self.follower)
+        self.await_puts(flood, BACKLOG_PUTS)
+        self.await_roles()
+        self.kill(self.leading)
+        assert_has_keys(self, self.follower, flood.stop())
