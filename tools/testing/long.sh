@@ -24,6 +24,11 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m memory.large_state'
     'bin/watch_test --rounds 10'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest overload.recovery_test'
+    'env -C ../tests/system KVBUS_TEST_MEMBERS=2 /usr/bin/python3 -B -m unittest overload.recovery_test'
+    'env -C ../tests/system KVBUS_TEST_MEMBERS=4 /usr/bin/python3 -B -m unittest overload.recovery_test'
+    'env -C ../tests/system KVBUS_TEST_MEMBERS=2 KVBUS_TEST_KILLS=7 /usr/bin/python3 -B -m unittest overload.failover_test'
+    'env -C ../tests/system KVBUS_TEST_MEMBERS=4 KVBUS_TEST_KILLS=7 /usr/bin/python3 -B -m unittest overload.failover_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest catch_up.distance_test.BesideEtcd'
     'env -C ../tests/system KVBUS_TEST_CUTS=167 /usr/bin/python3 -B -m unittest integrity.power_cuts_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest integrity.large_state'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest undo.large_state'
@@ -34,6 +39,8 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 3600 --witness'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest witness.distance_test.Latency'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest witness.distance_test.Kubernetes'
+    'env -C ../tests/system KVBUS_TEST_REBOOTS=50 /usr/bin/python3 -B -m unittest witness.reboots_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest witness.dying_link'
     'env -C ../tests/system KVBUS_TEST_MEGABYTES=2000 KVBUS_TEST_PATIENCE=300 /usr/bin/python3 -B -m unittest witness.secrecy_test'
     'bin/kvsim --minimum-sim-hours 50 --set witness=1 --set nodes=3'
     'bin/kvsim --minimum-sim-hours 50 --set witness=1 --set nodes=5'
@@ -107,7 +114,7 @@ long_tests() {
     [[ ${chosen[*]} != *kubelet* ]] || install_packages qemu-system-x86 e2fsprogs python3-yaml "${packages_to_bundle[@]}"
     [[ ! ${chosen[*]} =~ kubernetes_storage|end_to_end ]] || install_packages xz-utils debian-archive-keyring
     [[ ${chosen[*]} != *manual.clients* ]] || command -v npm >/dev/null || install_packages npm
-    if [[ ${chosen[*]} =~ etcd|migration|clients|undo|backups ]]; then
+    if [[ ${chosen[*]} =~ etcd|migration|clients|undo|backups|overload|catch_up ]]; then
         install_packages "${packages_of_etcds_tests[@]}" python3-etcd3 python3-etcd3gw patroni postgresql
         tools/comparison/prepare etcdctl
     fi
@@ -115,6 +122,8 @@ long_tests() {
     configure release -DKVBUS_TESTS=ON
     build release all
     [[ ${chosen[*]} != *large_member* ]] || run_command tools/comparison/prepare etcd
+    [[ ${chosen[*]} != *catch_up* ]] || run_command tools/comparison/fetch_reference_etcd build/reference-etcd
+    [[ ${chosen[*]} != *overload* ]] || run_command tools/comparison/prepare disks
     if [[ ${chosen[*]} =~ releases|renewal|systemd ]]; then
         install_packages "${packages_of_older_release[@]}"
         run_command tests/system/releases/build_older.sh "$root" "$root/build"
