@@ -18,6 +18,7 @@ ALL_KEYS = dict(key=b"\0", range_end=b"\0")
 class Api:
     def __init__(self, channels, prefix, history):
         self.channels, self.prefix, self.history = channels, prefix.encode(), history
+        self.members = list(channels)  # A removed member keeps its channel, since a user may just have chosen it.
 
     def range_of(self, prefix):
         key = self.prefix + prefix.encode()

@@ -14,15 +14,16 @@ RECONNECT_SECONDS = 3  # After a cut, a member usually finds the leader within t
 
 
 class User:
-    def __init__(self, recorder, random, stopped):
-        self.api, self.recorder, self.random, self.stopped = recorder.api, recorder, random, stopped
-        self.members, self.timeouts, self.ttls = list(self.api.channels), TIMEOUTS, SHORT_TTLS
+    def __init__(self, recorder, random):
+        self.api, self.recorder, self.random = recorder.api, recorder, random
+        self.timeouts, self.ttls = TIMEOUTS, SHORT_TTLS
 
     def become_patient(self):
         """Lets a round reach its minimum on a machine that is too slow for the usual timeouts."""
         self.timeouts, self.ttls = PATIENT_TIMEOUTS, PATIENT_TTLS
 
-    def run(self, role):
+    def run(self, role, stopped):
+        self.stopped = stopped
         while self.pause(0.1):
             role(self)
 
@@ -33,7 +34,7 @@ class User:
     def call(self, kind, tries=3, first_member=None, **fields):
         call, member, timeout = Call(kind, **fields), None, self.random.choice(self.timeouts)
         for number in range(tries):
-            others = [each for each in self.members if each != member]
+            others = [each for each in self.api.members if each != member] or [member]
             member = first_member if first_member and number == 0 else self.random.choice(others)
             result = self.api.send(replace(call, is_repeat=number > 0), member, timeout)
             if result.outcome != UNKNOWN or not self.pause(0.02 * number):
@@ -62,14 +63,15 @@ class User:
     def compact(self):
         if self.pause(2) and (revision := self.recent_revision()) <= self.recorder.revision:
             self.call("compact", at=revision)
-            for member in self.members:
+            for member in self.api.members:
                 probe = Call(self.random.choice(["get", "compact"]), key=KEYS[0], at=revision - self.random.randrange(2))
                 if probe.at > self.api.history.base:
                     self.api.send(probe, member, self.random.choice(self.timeouts))
 
     def watch(self):
         prefix, first = self.random.choice(["data/", "locks/", "mutex/", "idle/", KEYS[0]]), self.random.choice([0, self.recent_revision(), self.recent_revision()])
-        for member in self.random.sample(self.members, min(3, len(self.members))):
+        members = self.api.members
+        for member in self.random.sample(members, min(3, len(members))):
             stream = self.api.open_watch(member, self.api.range_of(prefix), first, self.random.uniform(0.2, 2), self.random.random() < 0.5)
             for reached, _ in self.api.follow(stream, member, prefix, first):
                 first = reached + 1
@@ -114,7 +116,7 @@ class User:
             pass
 
     def await_change(self, key, revision):
-        member = self.random.choice(self.members)
+        member = self.random.choice(self.api.members)
         stream = self.api.open_watch(member, self.api.range_of(key), revision + 1, self.random.uniform(0.2, 1))
         with closing(self.api.follow(stream, member, key, revision + 1)) as replies:
             any(events for _, events in replies)

@@ -30,5 +30,8 @@ def tally(history):
         "cancellations": sum(notice.cancelled for notice in notices)})
 
 
-def shortfall(history):
-    return dict(MINIMUM - tally(history))
+def shortfall(history, can_strand=True):
+    lacking = MINIMUM - tally(history)
+    if not can_strand:
+        del lacking["locks after a stranded unlock"]
+    return dict(lacking)

@@ -1,4 +1,4 @@
-"""The faults of a round. The seed alone decides the schedule; a victim is a position in the list of members, whose first is the leader."""
+"""The faults of a round. The seed alone decides the schedule; a victim is a position in the list of voters, whose first is the leader."""
 import signal
 import time
 from contextlib import contextmanager
@@ -22,13 +22,14 @@ class Step(NamedTuple):
 
 
 def schedule(random, size):
-    """Every kind occurs in each round. Some network faults coincide with a process fault."""
+    """Every kind occurs in each round, but a single voter has no network. Some network faults coincide with a process fault."""
     def fault(kind):
         hits_all = kind == "cut all links" or kind == "kill" and random.random() < 0.2
-        count = 2 if kind == "cut one link" else 1 if kind == "strand" else size if hits_all else random.randint(1, size // 2)
+        count = 2 if kind == "cut one link" else 1 if kind == "strand" else size if hits_all else random.randint(1, max(1, size // 2))
         return kind, random.sample(range(size), count)
 
-    for kind in random.sample(KINDS, len(KINDS)):
+    kinds = KINDS if size > 1 else PROCESS_FAULTS
+    for kind in random.sample(kinds, len(kinds)):
         faults = [fault(kind)]
         if kind in NETWORK_FAULTS and random.random() < 0.2:
             faults.append(fault(random.choice(PROCESS_FAULTS)))
@@ -80,7 +81,7 @@ def strand(played, victim):
 @contextmanager
 def impose(played, kind, victims):
     cluster = played.cluster
-    others = [name for name in cluster.ports if name not in victims]
+    others = [name for name in cluster.nodes if name not in victims]
     if kind == "burst":
         yield from burst(played, victims)
     elif kind == "strand":

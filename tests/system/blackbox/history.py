@@ -114,8 +114,10 @@ class History:
     def states(self):
         states = {self.base: {}}
         for revision in range(self.base + 1, self.last + 1):
-            changed = states[revision - 1] | {kv.key: kv for kv in self.log.get(revision, ())}
-            states[revision] = {key: kv for key, kv in changed.items() if kv.version}
+            states[revision] = states[revision - 1]
+            if changes := self.log.get(revision):
+                changed = states[revision - 1] | {kv.key: kv for kv in changes}
+                states[revision] = {key: kv for key, kv in changed.items() if kv.version}
         return states
 
     @cached_property
@@ -137,12 +139,15 @@ class History:
 
     @cached_property
     def _linearizable(self):
-        return sorted((call.start, call.revision) for call in self.select("get", *WRITES) if not call.serializable)
+        """The starts of the calls in order, and for each the lowest revision from that call on."""
+        pairs = sorted((call.start, call.revision) for call in self.select("get", *WRITES) if not call.serializable)
+        lowest = accumulate((revision for _, revision in reversed(pairs)), min, initial=self.last)
+        return [start for start, _ in pairs], list(lowest)[::-1]
 
     def revision_after(self, time):
         """The cluster had at most this revision at that time."""
-        later = self._linearizable[bisect_right(self._linearizable, (time, math.inf)):]
-        return min([self.last, *(revision for _, revision in later)])
+        starts, revisions = self._linearizable
+        return revisions[bisect_right(starts, time)]
 
     def first_seen(self, revision):
         """The revision was committed before this time."""

@@ -25,7 +25,7 @@ class Recorder:
             for reached, events in self.api.follow(stream, member, "", first):
                 with self._lock:
                     for revision, kvs in groupby((event.kv for event in events), lambda kv: kv.mod_revision):
-                        # A late call of an earlier round leaves an empty revision.
+                        # A write outside the round's prefix leaves an empty revision.
                         self.api.history.log.setdefault(revision, tuple(self.api.key_value(kv) for kv in kvs if kv.key.startswith(self.api.prefix)))
                         self.revision = max(self.revision, revision)
                 self.reached[member] = reached

@@ -1,8 +1,9 @@
 """A cluster that lives through many rounds. Each round has its own keys and history, so memory stays bounded."""
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
+from concurrent.futures import ThreadPoolExecutor, wait
+from contextlib import ExitStack, contextmanager
+from functools import partial
 from random import Random
 
 import grpc
@@ -35,6 +36,10 @@ class FaultyCluster(KvbusEtcdForm):
         super().found_cluster(count)
         self.clients = {name: self.client(name) for name in self.ports if name != self.witness}
 
+    @property
+    def voters(self):
+        return list(self.ports)
+
     def etcd_status(self, name, timeout):
         """Returns None if the member does not answer."""
         try:
@@ -63,40 +68,79 @@ class Round:
     def __init__(self, cluster, seed, number):
         self.cluster, self.seed, self.faults, self.tasks = cluster, f"{seed}/{number}", [], []
         self.random = Random(f"{self.seed}/faults")
-        self.history = History(revision_of(answer(cluster, cluster.clients["n1"], "Range", **ALL_KEYS, count_only=True)))
+        self.users, self._recordings = [], []
+        self.history = History(revision_of(self.answer("Range", **ALL_KEYS, count_only=True)))
         self.api = Api({name: client.channel for name, client in cluster.clients.items()}, f"{number:09}/", self.history)
         self.recorder = Recorder(self.api)
 
     def run(self):
-        stopped = threading.Event()
-        with ThreadPoolExecutor(len(ROLES) + len(self.cluster.ports)) as pool, ExitStack() as cleanup:
+        with self.recording(), self.running_users():
+            self.impose_faults()
+
+    def answer(self, method, **fields):
+        return answer(self.cluster, next(iter(self.cluster.clients.values())), method, **fields)
+
+    def start_task(self, function, *arguments):
+        """An exception of the task fails the round."""
+        thread = ThreadPoolExecutor(1)
+        self.tasks.append(task := thread.submit(function, *arguments))
+        thread.shutdown(wait=False)
+        return task
+
+    def record(self, member):
+        self._recordings.append(self.start_task(self.recorder.record, member))
+
+    @contextmanager
+    def recording(self):
+        """Afterwards the history is complete, and no lease is left."""
+        with ExitStack() as cleanup:
+            cleanup.callback(wait, self._recordings)
             cleanup.callback(self.recorder.stop)
-            cleanup.callback(stopped.set)
-            self.tasks += [pool.submit(self.recorder.record, name) for name in self.cluster.clients]
-            answer(self.cluster, self.cluster.clients["n1"], "DeleteRange", key=b"\0", range_end=self.api.prefix)  # the earlier rounds' keys
+            for name in self.cluster.clients:
+                self.record(name)
+            self.answer("DeleteRange", key=b"\0", range_end=self.api.prefix)  # the earlier rounds' keys
             self.synchronize()
-            users = [User(self.recorder, Random(f"{self.seed}/{index}"), stopped) for index in range(len(ROLES))]
-            load = [pool.submit(user.run, role) for user, role in zip(users, ROLES)]
-            self.tasks += load
-            for step in schedule(Random(self.seed), len(self.cluster.ports)):
-                self.disturb(step)
-            while lacking := shortfall(self.history):
-                for user in users:
-                    user.become_patient()
-                self.wait(lambda: shortfall(self.history) != lacking, lambda: f"the round to do enough; it lacks {lacking}")
-            stopped.set()
-            for task in load:
-                task.result()
+            yield
             self.end_leases()
             self.synchronize()
         self.check_alive()
-        alarms = answer(self.cluster, self.cluster.clients["n1"], "Alarm")
+        alarms = self.answer("Alarm")
         assert list(alarms) == ["header"], f"the cluster has an alarm: {alarms}"
 
-    def check_alive(self):
+    @contextmanager
+    def running(self, functions):
+        """Runs each function in a task until the block ends, which sets the event that is its argument."""
+        stopped = threading.Event()
+        tasks = [self.start_task(function, stopped) for function in functions]
+        try:
+            yield
+        finally:
+            stopped.set()
+            wait(tasks)
+        for task in tasks:
+            task.result()
+
+    def running_users(self):
+        self.users = [User(self.recorder, Random(f"{self.seed}/{index}")) for index in range(len(ROLES))]
+        return self.running(partial(user.run, role) for user, role in zip(self.users, ROLES))
+
+    def impose_faults(self):
+        """Returns when the users have done enough."""
+        size = len(self.cluster.voters)
+        for step in schedule(Random(self.seed), size):
+            self.disturb(step)
+        while lacking := shortfall(self.history, can_strand=size > 1):
+            for user in self.users:
+                user.become_patient()
+            self.wait(lambda: shortfall(self.history, can_strand=size > 1) != lacking, lambda: f"the round to do enough; it lacks {lacking}")
+
+    def check_tasks(self):
         for task in self.tasks:
             if task.done():
                 task.result()
+
+    def check_alive(self):
+        self.check_tasks()
         for name, process in self.cluster.nodes.items():
             assert process.poll() is None, f"{name} has exited with status {process.returncode}"
 
@@ -107,24 +151,27 @@ class Round:
             assert time.monotonic() < deadline, f"waited in vain for {what()}"
             time.sleep(POLL_SECONDS)
 
+    def note(self, event):
+        self.faults.append(f"{time.monotonic():.3f} ({time.strftime('%T', time.gmtime())} UTC): {event}")
+
     def disturb(self, step):
-        members = sorted(self.cluster.ports, key=self.cluster.is_leader, reverse=True)
+        members = sorted(self.cluster.voters, key=self.cluster.is_leader, reverse=True)
         self.check_alive()
         with ExitStack() as active:
             for kind, positions in step.faults:
                 victims = [members[position] for position in positions]
                 if kind in ("burst", "strand"):  # A witness has no clients.
                     victims = [name if name in self.cluster.clients else members[0] for name in victims]
-                self.faults.append(f"{time.monotonic():.3f} ({time.strftime('%T', time.gmtime())} UTC): {kind} {victims} for {step.seconds:.1f} s")
+                self.note(f"{kind} {victims} for {step.seconds:.1f} s")
                 active.enter_context(impose(self, kind, victims))
             time.sleep(step.seconds)
         time.sleep(step.calm_seconds)
 
-    def insist(self, call, member="n1"):
+    def insist(self, call, member=None):
         attempts = []
 
         def is_answered():
-            attempts.append(self.api.send(call, member, PATIENCE))
+            attempts.append(self.api.send(call, member or self.api.members[0], PATIENCE))
             return attempts[-1].outcome != UNKNOWN
         self.wait(is_answered, lambda: f"an answer to {attempts[-1]}")
         return attempts[-1]
@@ -141,4 +188,5 @@ class Round:
         for name in self.cluster.clients:
             self.insist(Call("put", key="data/last", value=name), name)
             revision = self.insist(Call("get"), name).revision
-        self.wait(lambda: min(self.recorder.reached.values()) >= revision, lambda: f"revision {revision} on all watches: {self.recorder.reached}")
+        self.wait(lambda: all(self.recorder.reached.get(name, 0) >= revision for name in self.cluster.clients),
+                  lambda: f"revision {revision} on all watches: {self.recorder.reached}")

@@ -29,14 +29,15 @@ def parse_arguments():
     return parser.parse_args()
 
 
-def save_evidence(played, violations):
+def report_failure(played, violations, seed):
     directory, history = Path(tempfile.mkdtemp(prefix="kvbus-blackbox-")), played.history
     for log in played.cluster.dir.glob("*.log"):
         shutil.copy(log, directory)
     for name, lines in dict(violations=violations, faults=played.faults, outages=history.outages, calls=history.calls, watches=history.watches,
                             revisions=sorted(history.log.items())).items():
         (directory / f"{name}.txt").write_text("".join(f"{line}\n" for line in lines))
-    return directory
+    print(*violations[:VIOLATIONS_SHOWN], sep="\n")
+    print(f"FAILED with seed {seed}. {directory} has all {len(violations)} violations, the history and the logs.")
 
 
 def violations_of(played, checks):
@@ -58,8 +59,7 @@ def play(cluster, options):
         total.update(rounds=1, faults=len(played.faults), **tally(played.history))
         print(f"{time.monotonic() - begun:.0f} s:", ", ".join(f"{name} {count}" for name, count in total.items()), flush=True)
         if violations:
-            print(*violations[:VIOLATIONS_SHOWN], sep="\n")
-            print(f"FAILED with seed {options.seed}. {save_evidence(played, violations)} has all {len(violations)} violations, the history and the logs.")
+            report_failure(played, violations, options.seed)
             return 1
     print("no violation")
     return 0

@@ -15,7 +15,8 @@ def check_lease(history, grant):
         elif call.outcome == OK and call.kind in ("grant", "renew") and gone < call.start + grant.ttl and not is_revoked:
             yield f"ended early: its TTL is {grant.ttl} s, and it was gone {gone - call.start:.3f} s after {call}"
     if ended <= history.last:
-        if left := {kv for revision in range(ended, history.last + 1) for kv in history.states[revision].values() if kv.lease == grant.lease}:
+        later = (kv for revision in range(ended + 1, history.last + 1) for kv in history.log.get(revision, ()) if kv.version)
+        if left := {kv for kv in (*history.states[ended].values(), *later) if kv.lease == grant.lease}:
             yield f"keys outlive its end at revision {ended}: {left}"
 
 

@@ -4,7 +4,7 @@
 def check_watch(history, watch):
     needed = watch.first
     for notice in watch.notices:
-        compacted = history.compacted_at_most(notice.time)
+        compacted = history.compacted_at_most(notice.time) if notice.cancelled or notice.events else None
         if notice.cancelled:
             # deploy/ETCD.md allows a member to refuse the compacted revision itself, and to name the next one.
             if not needed < notice.compact_revision <= compacted + 1:
