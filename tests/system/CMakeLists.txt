@@ -202,9 +202,10 @@ kvbus_python_test(backups_memory system-memory -m unittest backups.memory_test F
 add_dependencies(tests_system-memory product)
 
 kvbus_python_test(blackbox_checks system -m unittest blackbox.checks_test)
-add_test(NAME blackbox COMMAND ${debian_python} -B -m blackbox.run --seed 1 --programs $<TARGET_FILE_DIR:kvd>
-         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-set_tests_properties(blackbox PROPERTIES LABELS system SKIP_RETURN_CODE 77 TIMEOUT 600)
+kvbus_python_test(promises_logic system -m unittest promises.logic_test)
+add_test(NAME promises COMMAND ${debian_python} -B -m promises.run --seed 2965 4942 WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(promises PROPERTIES LABELS system SKIP_RETURN_CODE 77 TIMEOUT 1200 ENVIRONMENT KVBUS_TEST_BUILD=${PROJECT_BINARY_DIR})
+add_dependencies(tests_system preload_slow_disk preload_clock)
 
 # The central tests for one form of cluster, under a condition of harness/conditions.py.
 function(kvbus_central_test condition form members label)

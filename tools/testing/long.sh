@@ -37,6 +37,7 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 3600'
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 600 --members 5'
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 3600 --witness'
+    'env -C ../tests/system /usr/bin/python3 -B -m promises.run --seconds 3600'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest witness.distance_test.Latency'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest witness.distance_test.Kubernetes'
     'env -C ../tests/system KVBUS_TEST_REBOOTS=50 /usr/bin/python3 -B -m unittest witness.reboots_test'

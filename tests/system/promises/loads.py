@@ -1,0 +1,70 @@
+"""Choices of load. Each gets the round and a random stream, and returns a context in which it runs without end, on a bounded set of keys."""
+from functools import partial
+from itertools import count
+
+VALUE_BYTES_MAX = 1536 * 1024
+IMPORTERS, IMPORTED_VALUE_BYTES = 30, 100_000
+CALLS_IN_FLIGHT = 500
+TXN_OPS, DELETED_VALUE_BYTES = 128, 1000
+
+
+def endpoints(played, random):
+    """Returns a function that gives a load's member: as with a real client, the same one while it runs."""
+    position = random.randrange(60)
+
+    def member():
+        running = [name for name in played.api.members if name in played.cluster.nodes] or played.api.members
+        return running[position % len(running)]
+    return member
+
+
+def overwrite(played, member, keys, value, stopped):
+    for number in count():
+        if stopped.is_set():
+            return
+        played.ledger.write(member(), "Put", [dict(key=keys[number % len(keys)], value=value)], stopped)
+
+
+def steady(played, _):
+    """The users of the black-box test."""
+    return played.running_users()
+
+
+def import_(played, random):
+    member, value = endpoints(played, random), random.randbytes(IMPORTED_VALUE_BYTES)
+    keys_each = max(1, played.ledger.scale_bytes // (IMPORTERS * IMPORTED_VALUE_BYTES))
+    return played.running(partial(overwrite, played, member, [b"kept/import/%d/%d" % (importer, number) for number in range(keys_each)], value)
+                          for importer in range(IMPORTERS))
+
+
+def largest_values(played, random):
+    member = endpoints(played, random)
+    return played.running(partial(overwrite, played, member, [b"kept/large/%d" % size], random.randbytes(size))
+                          for size in (VALUE_BYTES_MAX, random.randrange(VALUE_BYTES_MAX)))
+
+
+def many_calls(played, random):
+    member, requests = endpoints(played, random), [dict(key=b"kept/small/%d" % number, value=bytes(256)) for number in range(CALLS_IN_FLIGHT)]
+
+    def call(stopped):
+        while not stopped.wait(random.uniform(0.5, 1.5)):
+            played.ledger.write(member(), "Put", requests, stopped)
+    return played.running([call])
+
+
+def large_delete(played, random):
+    member, value, ledger = endpoints(played, random), random.randbytes(DELETED_VALUE_BYTES), played.ledger
+
+    def fill_and_delete(stopped):
+        while not stopped.is_set():
+            for batch in range(ledger.scale_bytes // (3 * TXN_OPS * DELETED_VALUE_BYTES)):
+                puts = [dict(request_put=dict(key=b"doomed/%d/%d" % (batch, number), value=value)) for number in range(TXN_OPS)]
+                if not stopped.is_set():
+                    ledger.write(member(), "Txn", [dict(success=puts)], stopped)
+            ledger.write(member(), "DeleteRange", [dict(key=b"doomed/", range_end=b"doomed0")], stopped)
+            ledger.compact()
+            stopped.wait(random.uniform(1, 3))
+    return played.running([fill_and_delete])
+
+
+LOADS = [steady, import_, largest_values, many_calls, large_delete]
