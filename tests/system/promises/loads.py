@@ -38,9 +38,12 @@ def import_(played, random):
 
 
 def largest_values(played, random):
-    member = endpoints(played, random)
+    """As deploy/CONFIGURATION.md demands, a value reaches all followers and a joining member within half an election timeout."""
+    cluster, member, largest = played.cluster, endpoints(played, random), VALUE_BYTES_MAX
+    if cluster.megabits:
+        largest = min(largest, int(cluster.megabits * 125_000 * cluster.election_seconds / 2 / len(cluster.clients)))
     return played.running(partial(overwrite, played, member, [b"kept/large/%d" % size], random.randbytes(size))
-                          for size in (VALUE_BYTES_MAX, random.randrange(VALUE_BYTES_MAX)))
+                          for size in (largest, random.randrange(largest)))
 
 
 def many_calls(played, random):
