@@ -30,8 +30,7 @@
 //  15. it stores only a record that names its incarnation, and so no delayed one.
 // Members that start from empty disks or old copies repeat terms and serial numbers. Therefore a witness
 //  16. acknowledges only the very record that it holds;
-//  17. keeps the epochs of its record, and stores no record of another history
-//  (node/membership/founding_guard.h);
+//  17. keeps the epochs of its record, and stores no record of another history (founding_guard.h);
 //  18. stores no record whose floor shows that its leader lacks an earlier, committed floor.
 // So that a stop is no worse than a crash,
 //  19. a leader releases the witness when its holders can commit no more.

@@ -6,7 +6,7 @@ import websocket
 
 from etcd_api.fixture import b64, prefix, text_of
 from etcd_member.fixture import MemberCase
-from harness.certificates import issue_host
+from harness.certificates import issue_host, make_nearly_expired
 from harness.cluster import PATIENCE, wait_for
 from harness.conditions import HOST
 from kvctl.client_url import ClientUrlCase
@@ -101,21 +101,13 @@ class Monitoring(MemberCase):
 class Certificates(ClientUrlCase):
     peer_scheme = "https"
 
-    def issue_nearly_expired(self, name):
-        """It has one of its ten days left."""
-        dates = [time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + days * 86400)) for days in (-9, 1)]
-        (self.dir / "ca.cnf").write_text("[ca]\ndefault_ca=own\n[own]\ndatabase=index\nserial=serial\nnew_certs_dir=.\ndefault_md=sha256\n"
-                                         "policy=any\ncopy_extensions=copy\nunique_subject=no\n[any]\ncommonName=supplied\n")
-        self.sh(f"touch index; openssl x509 -x509toreq -copy_extensions copy -in {name}.crt -key {name}.key -out csr;"
-                f"openssl ca -batch -notext -rand_serial -config ca.cnf -cert ca.crt -keyfile ca.key -startdate {dates[0]} -enddate {dates[1]} -in csr -out {name}.crt")
-
     def test_doctor_and_a_metric_warn_until_the_renewal(self):
         issue_host(self, "peer")
         self.bootstrap(["m1"], "--peer-cert-file=peer.crt", "--peer-key-file=peer.key", "--peer-trusted-ca-file=ca.crt")
         self.await_metric("m1", "kvbus_certificate_expiry_timestamp", lambda at: abs(at - time.time() - 2 * 86400) < 3600)
         self.assertNotIn("certificate-expiry", self.findings())
         for name in ("server", "peer"):
-            self.issue_nearly_expired(name)
+            make_nearly_expired(self, name)
             self.await_metric("m1", "kvbus_certificate_expires_soon", lambda is_soon: is_soon)
             wait_for(lambda: f"a certificate in {name}.crt of m1 expires in 23h" in self.findings(), self.findings)
             issue_host(self, name)
