@@ -179,7 +179,6 @@ enum class Sometimes : std::uint8_t {
     value_moved,
     history_yields_to_memory,
     state_dropped_for_snapshot,
-    snapshot_installed_without_state,
     log_waits_for_snapshot_queue,
     snapshot_yields_to_memory,
 

@@ -15,7 +15,6 @@
 #include "kvd/audit_log.h"
 #include "kvd/join.h"
 #include "kvd/keys.h"
-#include "kvd/peers/leader_probe.h"
 #include "kvd/process_heap.h"
 #include "kvd/process_id.h"
 #include "kvd/running/running_node.h"
@@ -52,14 +51,12 @@ void warn_of_open_port(const Config& config) {
 }
 
 Result<storage::LogStore::Opened> recover(const Config& config, storage::ArchiveWriter* archive,
-                                          HostedHistory& history, ProcessHeap& heap, LeaderProbe& probe,
-                                          const Signals& stop) {
+                                          HostedHistory& history, ProcessHeap& heap, const Signals& stop) {
     storage::StoreOptions options{.dir = config.data_dir,
                                   .identity = {config.cluster, config.self, config.name},
                                   .provisional = !config.is_founder,
                                   .other_identities = config.possible_identities,
-                                  .disk_free_min = config.disk_free_bytes_min,
-                                  .is_obsolete = std::bind_front(&LeaderProbe::is_obsolete, &probe)};
+                                  .disk_free_min = config.disk_free_bytes_min};
     if (config.join.empty()) {
         options.membership = wire::founding_membership(config.members, config.founding_witness);
     } else {
@@ -79,11 +76,9 @@ Result<storage::LogStore::Opened> recover(const Config& config, storage::Archive
     if (archive != nullptr) archive->start(opened->identity.cluster, opened->is_new || is_restored);
     const storage::Recovered& recovered = opened->recovered;
     log_info("member " + config.name + " of cluster " +
-             fmt::format("{:016x}", opened->identity.cluster.value) +
-             (recovered.is_obsolete
-                  ? " is so far behind that it waits for the leader's snapshot, and skips its state"
-                  : " has " + std::to_string(recovered.machine.key_count()) + " keys") +
-             " at log index " + std::to_string(recovered.base.index.value));
+             fmt::format("{:016x}", opened->identity.cluster.value) + " has " +
+             std::to_string(recovered.machine.key_count()) + " keys at log index " +
+             std::to_string(recovered.base.index.value));
     return opened;
 }
 
@@ -195,10 +190,8 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     const auto archive = open_archive(config);
     ProcessHeap heap(config.memory);
     HostedHistory history(config);
-    LeaderProbe probe(config);
     const bool is_restored = storage::is_restored(config.data_dir);
-    auto recovered =
-        recover(config, archive.ok() ? archive->get() : nullptr, history, heap, probe, stop_signal);
+    auto recovered = recover(config, archive.ok() ? archive->get() : nullptr, history, heap, stop_signal);
     if (!recovered.ok()) return recovered.error();
     if (auto fits = check_role_of_directory(config, *recovered); !fits.ok())
         return given_up(*recovered, fits.error());

@@ -225,7 +225,7 @@ int run(const EtcdSettings& flags, char* const* argv) {
     Result<EtcdSettings> settings = complete_settings(flags, environment);
     if (!settings) return fail(settings.error());
     // Only a start by the operator may found a new cluster.
-    if (kvd::has_started_itself()) settings->by_flag.erase("force-new-cluster");
+    if (kvd::rebuild_count() > 0) settings->by_flag.erase("force-new-cluster");
     DataDirectory directory(data_dir_of(*settings), settings->text("wal-dir"));
     const int status = run_in(directory, *settings, argv);
     directory.close();

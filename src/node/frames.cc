@@ -1,5 +1,4 @@
 // Decodes and validates the frames of clients and peers, and dispatches their requests and messages.
-#include <numeric>
 #include <string>
 #include <utility>
 #include <variant>
@@ -17,22 +16,6 @@ namespace {
 bool is_about_the_node(const wire::Request& request) {
     return std::holds_alternative<wire::StatusRequest>(request.body) ||
            std::holds_alternative<wire::MembersRequest>(request.body);
-}
-
-// A member that starts needs only this, to learn whether the leader's log still continues its own. Memory may
-// have entries that the disk has dropped.
-wire::NodeStatus status_for_peer_port(const wire::NodeStatus& whole, const raft::Core& core) {
-    wire::NodeStatus status;
-    status.role = whole.role;
-    for (std::uint64_t end = whole.log_start; status.log_start < end;) {
-        const std::uint64_t middle = std::midpoint(status.log_start, end);
-        if (core.term_of(Index{middle})) {
-            end = middle;
-        } else {
-            status.log_start = middle + 1;
-        }
-    }
-    return status;
 }
 
 // Keeps a message from advancing the commit index. Returns false if it must be dropped, which Raft tolerates.
@@ -137,11 +120,7 @@ void Node::State::take(Instant now, Asker&& asker, wire::Request& request, std::
 void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Request& request) {
     if (const Result<void> allowed = check_at_intake(asker, request); !allowed)
         return answers.error(asker, allowed.error());
-    // A node that has not loaded its state does not know its users either. etcd's API asks in its own name
-    // for the health checks and the metrics.
-    const bool knows_caller = !snapshots.awaits_replacement() || asker.route.key() == wire::root_socket ||
-                              (asker.route.is_of_api && asker.gateways_client.empty());
-    if (!alarms.is_trusted() && !(knows_caller && is_about_the_node(request)))
+    if (!alarms.is_trusted() && !is_about_the_node(request))
         return answers.error(asker, Code::unavailable, alarms.why_untrusted());
     if (const auto refusal = health.refusal_alone(now); refusal && asker.type != wire::RequestType::status)
         return answers.error(asker, *refusal);
@@ -190,7 +169,6 @@ void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Requ
         [&](wire::StatusRequest&) {
             wire::NodeStatus own = status(now);
             if (!may_see_hash(asker)) own.state_hash = own.records_hash = 0;
-            if (asker.route.key() == wire::joiner_socket) own = status_for_peer_port(own, replica.core);
             answers.reply(asker, wire::append_status_reply, own);
         },
         [&](wire::ConnectionsRequest& connections) { clients.serve(now, asker, connections); },
@@ -281,10 +259,7 @@ void Node::peer_frame(Instant now, std::string_view bytes, std::string_view key)
 std::string_view Node::State::check_founding(Instant now, const wire::PeerFrame& frame) {
     const FoundingGuard::Verdict verdict = founding.judge(now, frame);
     if (verdict == FoundingGuard::Verdict::accept) return {};
-    if (verdict == FoundingGuard::Verdict::foreign) {
-        snapshots.need_own_state();  // The alarm describes the state.
-        if (!snapshots.has_lost_state()) health.on_other_founding(now, frame);
-    }
+    if (verdict == FoundingGuard::Verdict::foreign) health.on_other_founding(now, frame);
     return "its sender's log lacks an epoch of this member's log";
 }
 
@@ -293,10 +268,7 @@ void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {
     if (membership.dismiss(now, from, body)) return;
     const Overloaded dispatch{
         [&](raft::Message& message) {
-            // Until a snapshot loads, the leader must be able to find the end of the log, and to make its
-            // offer.
-            if (snapshots.has_dropped_state() && !strip_commit(message) && !snapshots.awaits_replacement())
-                return;
+            if (snapshots.has_dropped_state() && !strip_commit(message)) return;
             if (!newcomer.passes_over(now, from, message, replica.core.membership()) &&
                 !lost_entries.must_ignore(message))
                 replica.core.step(now, from, message);

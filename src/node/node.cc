@@ -60,10 +60,6 @@ Node::State::State(Config settings, Boot boot, Ports outside, Instant now)
     if (config.raft.is_witness) replica.machine.raise_level(machine::level_witness);
     alarms.set_witness(config.raft.is_witness);
     update_reply_header();
-    if (!boot.lacks_state) return;
-    alarms.set_state_dropped(true);
-    replica.core.abstain(now, true);
-    snapshots.await_replacement(now);
 }
 
 void Node::State::turn(Instant now) {
@@ -190,8 +186,6 @@ void Node::State::carry_out_ready(Instant now) {
     }
     for (auto& fetch : ready.fetch)
         ports.disk.fetch(fetch);
-    if (!ready.apply.empty()) snapshots.need_own_state();
-    if (snapshots.has_lost_state()) ready.apply.clear();
     for (const auto& entry : ready.apply)
         apply(now, entry);
     for (const auto& grant : ready.reads)

@@ -133,8 +133,6 @@ struct Boot {
     std::optional<wire::SnapshotManifest> snapshot{};  // the current one; raft.snapshot is its meta
     std::uint64_t log_bytes = 0;                       // of the entries after it, up to raft.base
     std::optional<std::string> corrupt{};  // how this node's state differed from the others', before
-    // The machine was not built, since the leader is expected to offer a snapshot. It has only its level.
-    bool lacks_state = false;
 };
 
 // The end of the log on a node's disk.
@@ -217,8 +215,8 @@ class Node {
     [[nodiscard]] bool is_removed() const;
     // The leader knows that this node has stored entries, but its log is empty.
     [[nodiscard]] bool has_lost_log() const;
-    // Whether the node is without its state, for a snapshot that then failed to load or did not come. The
-    // process must end; its disk has the former state.
+    // Whether the node dropped its state for a snapshot that then failed to load. The process must end; its
+    // disk has the former state.
     [[nodiscard]] bool has_lost_state() const;
     // Whether a record in memory does not match its hash. The node serves nothing; its disk is intact.
     [[nodiscard]] bool is_damaged() const;

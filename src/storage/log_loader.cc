@@ -16,14 +16,12 @@
 #include "storage/read_ahead.h"
 #include "storage/rocks_errors.h"
 #include "storage/snapshot_loader.h"
-#include "wire/batch.h"
 #include "wire/members.h"
 
 namespace kvbus::storage {
 namespace {
 
 constexpr std::size_t entries_ahead_max = 8;
-constexpr std::uint64_t quick_load_bytes = 16 << 20;  // Loading so much takes no longer than asking a peer.
 
 Result<std::optional<std::string>> get_meta(const Rocks& rocks, std::string_view key) {
     std::string value;
@@ -91,7 +89,6 @@ class Loader {
     Result<void> check(const raft::Entry& entry) const;
     Result<void> keep(raft::Entry entry);
     Result<void> check_end() const;
-    bool becomes_obsolete(std::size_t loaded_bytes, machine::Level level);
     [[nodiscard]] raft::EntryId snapshot_last() const {
         return loaded_.recovered.snapshot ? loaded_.recovered.snapshot->meta.last : raft::EntryId{};
     }
@@ -102,7 +99,6 @@ class Loader {
     const Apply& apply_;
     Loaded loaded_;
     std::optional<Index> stored_last_;
-    std::uint64_t loaded_bytes_ = 0;
 };
 
 Result<Loaded> Loader::run() {
@@ -199,23 +195,10 @@ Result<void> Loader::load_snapshot() {
     const auto prefetch_log = [this] {
         if (!loaded_.map.empty()) rocks_.segments.prefetch_from(loaded_.map.runs().front().position.segment);
     };
-    const auto cancels = [&](std::size_t bytes) { return becomes_obsolete(bytes, manifest.header.level); };
-    auto machine = load_machine(files_, manifest, options_.machine, {prefetch_log, cancels});
-    if (recovered.is_obsolete) return {};
+    auto machine = load_machine(files_, manifest, options_.machine, prefetch_log);
     if (!machine.ok()) return located(rocks_.dir, "", machine.error());
     recovered.machine = std::move(*machine);
     return {};
-}
-
-bool Loader::becomes_obsolete(std::size_t loaded_bytes, machine::Level level) {
-    Recovered& recovered = loaded_.recovered;
-    loaded_bytes_ += loaded_bytes;
-    if (loaded_bytes_ <= quick_load_bytes || !stored_last_ || !options_.is_obsolete ||
-        !options_.is_obsolete(recovered.membership, *stored_last_))
-        return false;
-    recovered.machine = machine::Machine(options_.machine);
-    recovered.machine.raise_level(level);
-    return recovered.is_obsolete = true;
 }
 
 Result<void> Loader::load_entries() {
@@ -295,12 +278,7 @@ Result<void> Loader::keep(raft::Entry entry) {
     recovered.base = entry.id;
     recovered.log_bytes += entry.data.size();
     if (membership) recovered.membership = std::move(*membership);
-    if (!recovered.is_obsolete && !becomes_obsolete(entry.data.size(), recovered.machine.level()))
-        return apply_(recovered.machine, entry);
-    if (entry.type == raft::EntryType::commands)
-        if (const wire::BatchReader batch(entry.data.view()); batch.ok())
-            recovered.machine.raise_level(batch.raised_to());
-    return {};
+    return apply_(recovered.machine, entry);
 }
 
 Result<void> Loader::check_end() const {

@@ -32,7 +32,6 @@ struct Recovered {
     Index last;                     // of the log; that of log_start when it is empty
     std::uint64_t log_bytes = 0;    // of the entries after the snapshot, up to base
     bool fresh = false;             // nothing was ever stored here: no term, no vote, no entry
-    bool is_obsolete = false;       // see IsObsolete; the machine then has nothing but its level
 };
 
 // The last entry of the log, or what stands before its first.
@@ -51,11 +50,6 @@ struct Loaded {
 
 // Applies a committed entry.
 using Apply = std::function<Result<void>(machine::Machine&, const raft::Entry&)>;
-
-// Whether the leader will replace the state of a log that ends at `last` by a snapshot. A long load asks
-// repeatedly, with the members that it has read so far, and stops building the machine once the answer is
-// true.
-using IsObsolete = std::function<bool(const raft::Membership&, Index last)>;
 
 // What a new database begins with.
 struct Beginning {
@@ -76,7 +70,6 @@ struct Beginning {
 struct LoadOptions {
     raft::Membership membership;  // before the first entry, where an older version did not store it
     machine::Limits machine;
-    IsObsolete is_obsolete;
     std::optional<machine::Machine> built;  // of the snapshot that counts, if the caller has it already
 };
 

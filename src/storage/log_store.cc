@@ -150,11 +150,8 @@ Result<LogStore::Opened> LogStore::open(const StoreOptions& options, const Apply
     const auto identity = settle_identity(**rocks, *beginning, create);
     if (!identity.ok()) return identity.error();
     SnapshotStore snapshots(**rocks);
-    IsObsolete is_obsolete;
-    if (options.is_obsolete) is_obsolete = std::bind_front(options.is_obsolete, identity->cluster);
-    auto loaded = load(
-        **rocks, snapshots,
-        {options.membership, options.machine, std::move(is_obsolete), std::move(beginning->machine)}, apply);
+    auto loaded =
+        load(**rocks, snapshots, {options.membership, options.machine, std::move(beginning->machine)}, apply);
     if (!loaded.ok()) return loaded.error();
     // What was found counts from now on, so it must not get lost either. And from the first start on the mark
     // is not zero, which means that there is a database.

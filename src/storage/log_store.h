@@ -40,7 +40,6 @@ struct StoreOptions {
     std::function<Result<wire::Identity>()> newcomer{};
     std::uint64_t disk_free_min =
         0;  // above it some space is kept for the log itself (storage/space/reserve.h)
-    std::function<bool(ClusterId, const raft::Membership&, Index last)> is_obsolete{};  // see IsObsolete
 };
 
 class LogStore {

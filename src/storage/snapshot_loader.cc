@@ -26,13 +26,13 @@ Result<std::string> read_present(const SnapshotStore& files, const wire::ChunkNa
 }  // namespace
 
 Result<machine::Machine> load_machine(const SnapshotStore& files, const wire::SnapshotManifest& manifest,
-                                      const machine::Limits& limits, const LoadHooks& hooks) {
+                                      const machine::Limits& limits, const std::function<void()>& when_read) {
     ReadAhead<Result<std::string>> ahead(chunks_ahead_max);
     const std::jthread reading([&] {
         for (std::uint64_t place = 0; const auto name = wire::chunk_at(manifest, place); ++place) {
             if (!ahead.push(read_present(files, *name))) return;
         }
-        if (hooks.when_read) hooks.when_read();
+        if (when_read) when_read();
     });
 
     wire::ImageReader reader(limits, manifest);
@@ -40,8 +40,6 @@ Result<machine::Machine> load_machine(const SnapshotStore& files, const wire::Sn
     for (std::uint64_t place = 0; const auto name = wire::chunk_at(manifest, place); ++place) {
         const auto bytes = ahead.pop();
         auto added = bytes.ok() ? reader.add(*name, *bytes) : Result<void>{bytes.error()};
-        if (added.ok() && hooks.cancels && hooks.cancels(bytes->size()))
-            added = Error{Code::closed, "the load was cancelled"};
         if (!added.ok()) {
             ahead.close();
             return added.error();

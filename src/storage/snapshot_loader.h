@@ -12,18 +12,12 @@
 
 namespace kvbus::storage {
 
-struct LoadHooks {
-    // Called on another thread once all chunks are read. The disk is idle from then on.
-    std::function<void()> when_read{};
-    std::function<bool(std::size_t chunk_bytes)> cancels{};  // Asked after each chunk.
-};
-
-// Logs its progress. Errors: damaged (a chunk is missing or is not what the manifest says), io, closed (it
-// was cancelled).
+// Logs its progress. Errors: damaged (a chunk is missing or is not what the manifest says), io.
+// `when_read` is called on another thread once all chunks are read. The disk is idle from then on.
 [[nodiscard]] Result<machine::Machine> load_machine(const SnapshotStore& files,
                                                     const wire::SnapshotManifest& manifest,
                                                     const machine::Limits& limits,
-                                                    const LoadHooks& hooks = {});
+                                                    const std::function<void()>& when_read = {});
 
 // Makes the chunks of a snapshot readable that an earlier process stored.
 [[nodiscard]] Result<void> open_chunks(SnapshotStore& files, const wire::SnapshotManifest& manifest);

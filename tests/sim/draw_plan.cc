@@ -290,7 +290,6 @@ Plan draw_plan(std::uint64_t seed) {
     if (dice.chance(0.25)) plan.bandwidth = magnitude(dice, 20'000, 2'000'000) + 4 * plan.value_bytes_max;
     // Few clients fill a small window, and only a large one lets their writes fill a batch.
     plan.write_window_bytes_min = pick(dice, {2 << 10, 256 << 10, 64 << 20, 64 << 20});
-    plan.skips_states = dice.chance(0.5) ? 1 : 0;
     if (dice.chance(0.2)) plan.witness = pick(dice, {1, 1, 1, 2});
     if (dice.chance(0.2)) plan.priorities = 1;
     return plan;

@@ -49,7 +49,6 @@ void visit_fields(P& plan, Visitor&& visit) {
     visit("request_timeout_us", plan.request_timeout_us);
     visit("turn_us_max", plan.turn_us_max);
     visit("slow_turn_every", plan.slow_turn_every);
-    visit("skips_states", plan.skips_states);
     visit("flood", plan.flood);
     visit("clock_drift_ppm_max", plan.clock_drift_ppm_max);
     visit("deaths_heard", plan.deaths_heard);

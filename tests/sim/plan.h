@@ -86,9 +86,8 @@ struct Plan {
     std::uint64_t uncommitted_bytes_max = 64 << 20;
     std::uint64_t session_idle_us = 600'000'000;  // more than the longest retry by far
     std::uint64_t request_timeout_us = 2'000'000;
-    std::uint64_t turn_us_max = 100;    // how long inputs gather before a turn
-    std::uint64_t slow_turn_every = 0;  // such turns say that they took 4 ms (long_work.h)
-    std::uint64_t skips_states = 0;  // whether a node that is behind another's log starts without its state
+    std::uint64_t turn_us_max = 100;        // how long inputs gather before a turn
+    std::uint64_t slow_turn_every = 0;      // such turns say that they took 4 ms (long_work.h)
     std::uint64_t clock_drift_ppm_max = 0;  // of each node, either way
     std::uint64_t deaths_heard = 1;         // whether the others learn at once that a process died
 

@@ -202,12 +202,7 @@ node::Boot Replica::boot() {
     if (is_witness(environment_.plan, id_)) {
         // A witness that joins has a new id, and knows that.
         if (!is_founder && !was_wiped_ && !boot.raft.hard_state.record) boot.raft.hard_state.record.emplace();
-        return boot;
     }
-    // That other node need not lead, so the snapshot may never come.
-    boot.lacks_state = !std::exchange(must_load_state_, false) && environment_.plan.skips_states != 0 &&
-                       environment_.plan.users == 0 && environment_.checker.is_behind_a_log(stored.last());
-    if (boot.lacks_state) boot.machine = boot.machine.without_data();
     return boot;
 }
 
@@ -370,8 +365,7 @@ void Replica::turn() {
     if (node_->machine().level() > reads_)
         throw Violation(std::to_string(id_.value) +
                         " runs a release that cannot read what the cluster writes");
-    must_load_state_ = node_->has_lost_state();
-    if (must_load_state_) {
+    if (node_->has_lost_state()) {
         environment_.process_died(id_, Duration{});
         return environment_.agenda.after(Duration{}, [this] { start(); });  // also once the faults are over
     }

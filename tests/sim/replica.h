@@ -102,7 +102,6 @@ class Replica final : private node::Transport, private node::Replies {
     machine::Level reads_{};  // of its release
     bool damaged_ = false;
     bool was_wiped_ = false;
-    bool must_load_state_ = false;  // at the next start
     struct Flip {
         std::string key, value;  // as it is after the flip
         Instant found_by;

@@ -57,13 +57,8 @@ void StepChecker::booted(NodeId id, const node::Node& node, Index base) {
     has_flipped_bit_[id.value - 1] = false;
     checker_.restored(id, base);
     if (is_witness(plan_, id)) return;
-    if (!has_dropped_state(node)) compare(id, base, node);
-    is_new_[id.value - 1] = !has_dropped_state(node) && node.core().status().snapshot > Index{};
-}
-
-bool StepChecker::is_behind_a_log(Index last) const {
-    return std::ranges::any_of(
-        disks_, [&](const scenario::MemoryDisk& disk) { return last < disk.durable().log_start.index; });
+    compare(id, base, node);
+    is_new_[id.value - 1] = node.core().status().snapshot > Index{};
 }
 
 void StepChecker::will_publish(NodeId id, const node::Node& node, const wire::SnapshotManifest& manifest) {

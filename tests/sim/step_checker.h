@@ -40,7 +40,6 @@ class StepChecker {
         return checker_.members_at(Index{committed_count()});
     }
     [[nodiscard]] const scenario::WitnessChecker& witnesses() const { return checker_.witnesses(); }
-    [[nodiscard]] bool is_behind_a_log(Index last) const;  // whether one begins after that entry
     [[nodiscard]] Index applied_by(NodeId node) const { return checker_.applied_by(node); }
     [[nodiscard]] std::uint64_t snapshots_taken() const { return snapshots_taken_; }
     [[nodiscard]] std::uint64_t snapshots_installed() const { return snapshots_installed_; }

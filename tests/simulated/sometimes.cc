@@ -166,7 +166,6 @@ constexpr std::array states_in_order = std::to_array<SometimesInfo>({
     {Sometimes::value_moved, "value-moved"},
     {Sometimes::history_yields_to_memory, "history-yields-to-memory"},
     {Sometimes::state_dropped_for_snapshot, "state-dropped-for-snapshot"},
-    {Sometimes::snapshot_installed_without_state, "snapshot-installed-without-state"},
     {Sometimes::log_waits_for_snapshot_queue, "log-waits-for-snapshot-queue"},
     {Sometimes::snapshot_yields_to_memory, "snapshot-yields-to-memory"},
     {Sometimes::writes_wait_for_catch_up, "writes-wait-for-catch-up"},

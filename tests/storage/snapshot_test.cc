@@ -63,33 +63,6 @@ class SnapshotTest : public testing::Test {
     std::unique_ptr<SnapshotStore> files_;
 };
 
-TEST_F(SnapshotTest, ALongLoadStopsBuildingAStateThatIsObsolete) {
-    ASSERT_TRUE(store_->upgrade().ok());
-    write({append(1, 9, 1, 8)});
-    const TestSnapshot snapshot = snapshot_after(entry_id(1, 5), 7, 100, 100'000);
-    publish(snapshot, 3);
-    for (const bool is_obsolete : {true, false}) {
-        store_.reset();
-        StoreOptions options = options_for(dir_.data());
-        options.is_obsolete = [&](ClusterId cluster, const raft::Membership&, Index last) {
-            return is_obsolete && cluster == test_identity().cluster && last == Index{9};
-        };
-        std::size_t applied = 0;
-        const auto opened = LogStore::open(options, [&](machine::Machine&, const raft::Entry&) {
-            ++applied;
-            return Result<void>{};
-        });
-        ASSERT_TRUE(opened.ok()) << opened.error().message;
-        const Recovered& recovered = opened->recovered;
-        EXPECT_EQ(recovered.is_obsolete, is_obsolete);
-        EXPECT_EQ(recovered.machine.key_count(), is_obsolete ? 0U : 100U);
-        EXPECT_EQ(applied, is_obsolete ? 0U : 3U);
-        EXPECT_EQ(recovered.machine.level(), snapshot.manifest.header.level);
-        EXPECT_EQ(recovered.base, entry_id(1, 8));
-        EXPECT_EQ(recovered.tail.size(), 1U);
-    }
-}
-
 // What a node does with one that it received: hard state and snapshot in one write.
 raft::Write install(const TestSnapshot& snapshot, bool keeps_log) {
     raft::Write write;

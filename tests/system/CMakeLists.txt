@@ -251,7 +251,6 @@ kvbus_python_test(decoding_kubernetes system-deployments -m unittest decoding.ku
 # The first of these installs kube-apiserver.
 set_tests_properties(etcd_deployments_guides etcd_deployments_guides_control decoding_kubernetes PROPERTIES RESOURCE_LOCK kubernetes TIMEOUT 1800)
 kvbus_python_test(etcd_member_compaction system-deployments -m unittest etcd_member.compaction_test FIXTURES etcd)
-kvbus_python_test(etcd_member_catch_up system-deployments -m unittest etcd_member.catch_up_test FIXTURES etcd)
 foreach(module backups.exports migration.takeover etcd_deployments.maintenance)
   string(REPLACE . _ name ${module}_etcd_3_5)
   kvbus_python_test(${name} system-deployments -m unittest ${module}_test FIXTURES reference)

@@ -40,8 +40,7 @@ node::Boot boot_of(storage::Recovered recovered, std::optional<std::string> corr
     node::Boot boot{.machine = std::move(recovered.machine),
                     .snapshot = std::move(recovered.snapshot),
                     .log_bytes = recovered.log_bytes,
-                    .corrupt = std::move(corrupt),
-                    .lacks_state = recovered.is_obsolete};
+                    .corrupt = std::move(corrupt)};
     boot.raft = {.hard_state = recovered.hard_state,
                  .membership = std::move(recovered.membership),
                  .base = recovered.base,
@@ -78,8 +77,9 @@ class RunningNode final : public bus::Handler {
                 config_.network->forward_clients(
                     [&server = api_->server()](int fd) { server.adopt_from_peer_port(fd); });
         }
-        unreported_load_ = node_.log_position();
-        if (!has_skipped_state_) report_load();
+        if (config_.on_loaded)
+            if (const Result<void> done = config_.on_loaded(node_.log_position()); !done)
+                stop_at_once(done.error());
         bus_.add_source(disk_.completions_fd(), [this] { complete(disk_, node_); });
         if (storage::HistoryThread* history = opened_.history.thread())
             bus_.add_source(history->answered().fd(), [history] { history->answered().clear(); });
@@ -126,7 +126,6 @@ class RunningNode final : public bus::Handler {
         bus_.flush();
         if (node_.is_removed()) return end_as_removed();
         if (config_.form == MemberForm::kvbus_etcd && node_.has_lost_log()) return end_without_log();
-        if (node_.has_lost_state() && has_skipped_state_) return load_state_after_all();
         if (node_.has_lost_state())
             stop_at_once({Code::io, "member " + config_.name +
                                         " could not load the snapshot for which it dropped its state; the "
@@ -232,24 +231,6 @@ class RunningNode final : public bus::Handler {
         return node;
     }
 
-    // The host then deletes its export, which may be the only intact copy of a state that was skipped. So
-    // that call waits until the log grows, and is made on the disk thread.
-    void report_load() {
-        const std::optional<node::LogPosition> position = std::exchange(unreported_load_, std::nullopt);
-        if (!position || !config_.on_loaded) return;
-        if (const Result<void> done = config_.on_loaded(*position); !done) stop_at_once(done.error());
-    }
-
-    void before_log_grows() {
-        report_load();
-        if (config_.before_log_grows) config_.before_log_grows();
-    }
-
-    void load_state_after_all() {
-        if (!is_stopping_) start_again_with_state(config_.argv);
-        bus_.stop();
-    }
-
     // A restart opens new connections, which hold no stale messages.
     void end_after_standstill(Instant now) const {
         if (!node_.stood_still(now)) return;
@@ -326,11 +307,9 @@ class RunningNode final : public bus::Handler {
     bus::Loop& bus_ = opened_.bus;
     storage::ArchiveWriter* archive_ = opened_.archive;
     Reloader reloader_;
-    const bool has_skipped_state_ = opened_.store.recovered.is_obsolete;
-    std::optional<node::LogPosition> unreported_load_;
     std::string filesystem_warning_ = storage::filesystem_warning(config_.data_dir);
     storage::DiskThread disk_{std::move(opened_.store.store), std::move(opened_.store.snapshots),
-                              machine::Limits{}, stop_at_once, [this] { before_log_grows(); }};
+                              machine::Limits{}, stop_at_once, config_.before_log_grows};
     node::Node node_{for_node(config_),
                      boot_of(std::move(opened_.store.recovered), opened_.corrupt),
                      {bus_.transport(), disk_, bus_.replies()},

@@ -88,7 +88,7 @@ void SnapshotReceiver::take(Instant now, const wire::ChunkReply& reply, Disk& di
     if (place && target_->asked.contains(*place)) {
         if (wire::hash_of(reply.chunk, reply.bytes) != reply.hash) return;
         if (reply.bytes.empty()) return give_up(disk);
-        target_->heard = last_stored_ = now;
+        target_->heard = now;
         target_->asked.erase(*place);
         ++target_->stored;
         disk.store({reply.chunk, std::string(reply.bytes)});

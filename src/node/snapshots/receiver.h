@@ -40,8 +40,6 @@ class SnapshotReceiver {
     void reached(Index commit, Disk& disk);
 
     [[nodiscard]] bool is_fetching() const { return target_.has_value(); }
-    [[nodiscard]] bool is_loading() const { return target_ && target_->is_loading; }
-    [[nodiscard]] Instant last_stored() const { return last_stored_; }
     [[nodiscard]] Instant deadline() const;
 
   private:
@@ -64,7 +62,6 @@ class SnapshotReceiver {
 
     Timeouts timeouts_;
     std::optional<Target> target_;
-    Instant last_stored_ = at_once;     // A chunk of any snapshot went to the disk at this time.
     Instant disk_tried_again_ = never;  // Set while the disk's queue is full.
 };
 

@@ -40,7 +40,6 @@ Snapshots::Snapshots(const Config& config, Replica& replica, Disk& disk, Peers& 
       receiver_({.chunk = 2 * config.raft.election_timeout_max, .holder = fetch_timeout(config)}) {}
 
 void Snapshots::turn(Instant now, bool is_trusted) {
-    if (now >= replacement_deadline()) replacement_ = Replacement::failed;
     if (is_trusted && !databases_.has_image()) take(now);
     if (taker_.is_walking() && databases_.awaits_image() && !std::exchange(has_yielded_to_database_, true))
         taker_.abandon(replica_.machine, disk_);
@@ -52,8 +51,7 @@ void Snapshots::turn(Instant now, bool is_trusted) {
 }
 
 Instant Snapshots::deadline() const {
-    Instant deadline =
-        std::min({taker_.deadline(), receiver_.deadline(), databases_.deadline(), replacement_deadline()});
+    Instant deadline = std::min({taker_.deadline(), receiver_.deadline(), databases_.deadline()});
     for (const Backup& backup : backups_)
         deadline = std::min(deadline, backup.is_new ? Instant{} : backup.deadline);
     return deadline;
@@ -169,7 +167,7 @@ bool Snapshots::throttles_log() {
 void Snapshots::on_chunk_reply(Instant now, const wire::ChunkReply& reply) {
     const wire::SnapshotManifest* complete = receiver_.replied(now, reply, disk_);
     if (complete == nullptr) return;
-    if (awaits_replacement() || fits_beside_state(*complete)) return disk_.load(*complete);
+    if (fits_beside_state(*complete)) return disk_.load(*complete);
     replacement_ = Replacement::verifying;
     disk_.verify(*complete);
 }
@@ -184,21 +182,6 @@ bool Snapshots::fits_beside_state(const wire::SnapshotManifest& manifest) const 
         config_.memory_limit_bytes != 0 ? config_.memory_limit_bytes : default_quota(config_.memory.total);
     const std::uint64_t held = replica_.machine.memory_bytes();
     return limit == 0 || held == 0 || held + needed <= limit;
-}
-
-void Snapshots::await_replacement(Instant now) {
-    replacement_ = Replacement::awaited;
-    awaited_since_ = now;
-}
-
-Instant Snapshots::replacement_deadline() const {
-    if (!awaits_replacement() || receiver_.is_loading()) return never;
-    // The receiver takes one timeout to turn from a silent holder to the next leader.
-    return std::max(awaited_since_, receiver_.last_stored()) + 2 * fetch_timeout(config_);
-}
-
-void Snapshots::need_own_state() {
-    if (awaits_replacement()) replacement_ = Replacement::failed;
 }
 
 bool Snapshots::needs_state_dropped() {
@@ -238,7 +221,6 @@ bool Snapshots::install(Instant now, const wire::SnapshotManifest& manifest,
         disk_.discard(manifest.meta.id);
         return false;
     }
-    if (awaits_replacement()) sometimes(Sometimes::snapshot_installed_without_state);
     replacement_ = Replacement::none;
     taker_.superseded(manifest, replica_.machine, disk_);
     databases_.close_all();

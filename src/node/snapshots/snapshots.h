@@ -48,12 +48,7 @@ class Snapshots {
     // first call needs all committed entries applied.
     [[nodiscard]] bool needs_state_dropped();
     void drop_state_and_load();
-    // A node that has started without its state gives up if no chunk comes, or at need_own_state().
-    void await_replacement(Instant now);
-    [[nodiscard]] bool awaits_replacement() const { return replacement_ == Replacement::awaited; }
-    void need_own_state();
-
-    [[nodiscard]] bool has_dropped_state() const { return replacement_ >= Replacement::awaited; }
+    [[nodiscard]] bool has_dropped_state() const { return replacement_ >= Replacement::loading; }
     [[nodiscard]] bool has_lost_state() const { return replacement_ == Replacement::failed; }
 
     // Whether writes force chunks out faster than the disk takes them.
@@ -77,10 +72,9 @@ class Snapshots {
         machine::Level client_reads;
         bool is_new = true;  // answer_backups() has not seen it yet.
     };
-    enum class Replacement : std::uint8_t { none, verifying, verified, awaited, loading, failed };
+    enum class Replacement : std::uint8_t { none, verifying, verified, loading, failed };
 
     [[nodiscard]] bool fits_beside_state(const wire::SnapshotManifest& manifest) const;
-    [[nodiscard]] Instant replacement_deadline() const;
     void take(Instant now);
     void answer_backups(Instant now);
     void refuse_backups(const Error& why);
@@ -99,7 +93,6 @@ class Snapshots {
     std::vector<Backup> backups_;
     Replacement replacement_ = Replacement::none;
     wire::SnapshotManifest verified_;
-    Instant awaited_since_;
 };
 
 }  // namespace kvbus::node

@@ -140,7 +140,7 @@ Cluster::Cluster(int size, Config config, int witness)
         start(i);
 }
 
-void Cluster::start(int i, bool lacks_state) {
+void Cluster::start(int i) {
     auto& member = *members_.at(static_cast<std::size_t>(i - 1));
     Config config = config_;
     config.self = NodeId{static_cast<std::uint64_t>(i)};
@@ -168,13 +168,6 @@ void Cluster::start(int i, bool lacks_state) {
         boot.machine = std::move(*machine);
     }
     boot.corrupt = member.disk.corrupt;
-    if (lacks_state) {
-        for (auto& entries = boot.raft.entries; boot.raft.base.index < boot.raft.hard_state.commit;
-             entries.erase(entries.begin()))
-            boot.raft.base = entries.front().id;
-        boot.machine = boot.machine.without_data();
-        boot.lacks_state = true;
-    }
     if (stored.snapshot) {
         boot.raft.membership = stored.snapshot->meta.membership;
     } else if (static_cast<std::size_t>(i) <= founders_.size()) {
@@ -191,12 +184,12 @@ int Cluster::join() {
     return node;
 }
 
-void Cluster::restart(int i, bool lacks_state) {
+void Cluster::restart(int i) {
     auto& member = *members_.at(static_cast<std::size_t>(i - 1));
     member.node.reset();
     member.disk.crash();
     member.transport.frames.clear();
-    start(i, lacks_state);
+    start(i);
 }
 
 bool Cluster::move_once() {

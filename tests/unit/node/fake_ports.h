@@ -127,7 +127,7 @@ class Cluster {
     void elect(int node);  // by silence: only this node's clock runs
     int join();            // starts one more node, that nobody knows yet; its number
     // As after a crash; what it had sent and was not delivered is lost.
-    void restart(int node, bool lacks_state = false);
+    void restart(int node);
 
     void request(int node, const std::string& address, const wire::Request& request, bool single = false);
     // The reply to the request of this id, once; aborts the test's expectations when there is none.
@@ -168,7 +168,7 @@ class Cluster {
         std::uint64_t lives = 0;
         std::unique_ptr<Node> node;
     };
-    void start(int node, bool lacks_state = false);
+    void start(int node);
     bool move_once();
 
     Config config_;  // what is the same for all
