@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "base/sometimes.h"
+#include "raft/failure_detector.h"
 #include "raft/leadership.h"
 #include "raft/persistence.h"
 #include "raft/silence.h"
@@ -131,6 +132,7 @@ void start_pre_vote(State& state) {
     state.election.tally = VoteTally{};
     state.election.tally.record(state.config.self, true);
     wait_for_pre_vote(state);
+    state.election.absent_voters = voters_of(state.membership());
     request_votes(state, state.term + 1, Campaign::pre_vote);
 }
 
@@ -285,6 +287,7 @@ void campaign_if_due(State& state) {
 
 // Without a PreVote: that a majority would be willing is for the leader to know, who has its consent.
 void campaign_at_once(State& state) {
+    state.election.absent_voters.clear();
     if (may_campaign(state)) start_campaign(state, Campaign::vote_by_handover);
 }
 
@@ -322,6 +325,7 @@ void handle_vote_reply(State& state, NodeId from, Term term, const WitnessVote& 
     const VoteReply& reply = vote.vote;
     const bool answers_pre_vote =
         reply.pre && reply.granted;  // then it carries the term that was asked about
+    std::erase(state.election.absent_voters, from);
     if (answers_pre_vote && term > state.term + 1) {
         ++state.ignored;
         return;
@@ -333,6 +337,7 @@ void handle_vote_reply(State& state, NodeId from, Term term, const WitnessVote& 
     const bool campaigns = state.kind == (reply.pre ? RoleKind::pre_candidate : RoleKind::candidate);
     bool of_this_campaign = term == (answers_pre_vote ? state.term + 1 : state.term);
     if (mutated(Mutant::stale_term_votes)) of_this_campaign = true;
+    if (state.leadership && !reply.pre && of_this_campaign) note_late_vote(state, from);
     if (!campaigns || !of_this_campaign) return sometimes(Sometimes::vote_reply_too_late);
 
     state.election.tally.record(from, vote);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "base/mutant.h"
 #include "raft/leadership.h"
@@ -60,6 +61,13 @@ void note_advance(State& state, Progress& follower, std::uint64_t bytes) {
     activity.is_stalled = false;
 }
 
+void note_late_vote(State& state, NodeId voter) {
+    Progress* progress = follower(state, voter);
+    if (progress == nullptr || progress->health() != Health::unknown) return;
+    progress->activity.stall.advanced();
+    progress->activity.tracker = {};
+}
+
 void note_other_traffic(State& state, Progress& follower, std::uint64_t bytes) {
     constexpr std::uint64_t bytes_max = std::uint64_t{1} << 32;  // The figure may come from the follower.
     Activity& activity = follower.activity;
@@ -70,7 +78,8 @@ void note_other_traffic(State& state, Progress& follower, std::uint64_t bytes) {
 void note_absent_voters(State& state, NodeId lost_leader) {
     if (state.leadership->witnesses.empty()) return;
     for (Progress& follower : state.leadership->followers) {
-        if (!may_lead(state.membership(), follower.id()) || state.election.tally.has_answered(follower.id()))
+        if (!may_lead(state.membership(), follower.id()) ||
+            std::ranges::count(state.election.absent_voters, follower.id()) == 0)
             continue;
         follower.hear(state.election.campaign_began);
         follower.activity.answered = state.election.campaign_began;
@@ -81,6 +90,8 @@ void note_absent_voters(State& state, NodeId lost_leader) {
 void update_health(State& state) {
     LeaderState& leadership = *state.leadership;
     const Index last = state.log.last().index;
+    if (std::exchange(leadership.own_durable, state.log.durable()) < state.log.durable())
+        leadership.own_stall.advanced();
     leadership.own_stall.update(state.now, state.log.durable() < last);
     // A new leader may not know yet how much of its log is committed.
     const Index committed = std::max(state.commit, leadership.elected_with.index);

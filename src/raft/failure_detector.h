@@ -14,8 +14,10 @@ namespace kvbus::raft {
 void note_heartbeat_reply(State& state, Progress& follower, const HeartbeatReply& reply);
 // The follower has acknowledged new entries, has moved a probe on, or has asked for a part of a snapshot.
 void note_advance(State& state, Progress& follower, std::uint64_t bytes);
+// The first entries had to wait until the vote was on the voter's disk, so its first round begins now.
+void note_late_vote(State& state, NodeId voter);
 void note_other_traffic(State& state, Progress& follower, std::uint64_t bytes);
-// Voters that have not answered the campaign are silent already. Otherwise a failover would take longer.
+// Voters that have not answered the pre-vote are silent already. Otherwise a failover would take longer.
 void note_absent_voters(State& state, NodeId lost_leader);
 
 // Call it once after each round of inputs.

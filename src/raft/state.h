@@ -36,6 +36,8 @@ struct Election {
     std::set<NodeId> denied_candidates;  // see note_denied_candidate(); cleared when a leader is heard
 
     Instant campaign_began;
+    // These have not answered the last pre-vote. A missing vote says less, since it waits for a disk.
+    std::vector<NodeId> absent_voters;
     std::vector<Envelope> deferred_requests;  // for the votes of witnesses; rule 20 of witness.h
     std::vector<NodeId> needed_holders;       // Core::needed_holders()
 };
@@ -102,7 +104,9 @@ struct LeaderState {
     EntryId elected_with;  // The log ended here at the election.
     std::vector<WitnessProgress> witnesses;
     StandIn stand_in;
-    StallTimer own_stall;  // failure_detector.cc
+    // failure_detector.cc
+    StallTimer own_stall;
+    Index own_durable;
 };
 
 // persistence.cc

@@ -84,7 +84,7 @@ const std::vector<Instant>& Network::send(Instant now, NodeId from, NodeId to, n
     Instant arrival = std::max(sent, link.clogged_until) + distance_ + delay(link.mean_us);
     if (lane == node::Lane::bulk && bulk_us_ > 0) arrival += delay(bulk_us_);
     Instant& last_arrival = link.last_arrival[lane == node::Lane::bulk ? 1 : 0];
-    if (!reorder_) arrival = std::max(arrival, last_arrival);
+    if (!reorder_ || link.bytes_per_second > 0) arrival = std::max(arrival, last_arrival);
     last_arrival = arrival;
     arrivals_.push_back(arrival);
     if (happens(duplicates_)) arrivals_.push_back(arrival + delay(link.mean_us));

@@ -33,7 +33,7 @@ class Network {
     }
     void cut(NodeId from, NodeId to, Instant until);                     // what is sent is lost
     void clog(NodeId from, NodeId to, Instant until);                    // what is sent waits
-    void limit(NodeId from, NodeId to, std::uint64_t bytes_per_second);  // until heal()
+    void limit(NodeId from, NodeId to, std::uint64_t bytes_per_second);  // in order, like TCP; until heal()
     void connect(NodeId from, NodeId to);                                // ends both
     void heal();  // for good: nothing is lost or late any more
     [[nodiscard]] Instant last_arrival() const { return last_arrival_; }  // of all that was sent

@@ -198,6 +198,22 @@ TEST_F(BesideWitness, TheWitnessStandsInForTheLeadersStalledDisk) {
     EXPECT_TRUE(node.core().is_stood_in_for());
 }
 
+TEST_F(BesideWitness, ALeadersDiskThatIsAlwaysBusyHasNotStalled) {
+    lead();
+    ASSERT_TRUE(node.propose("a").ok());
+    for (std::uint64_t last = 4; last < 4 + 3 * timeout_min / heartbeat; ++last) {
+        ASSERT_TRUE(node.propose("a").ok());
+        node.persist_one();
+        node.receive(two, node.term(), accepted(last));
+        node.pass(heartbeat);
+        const std::uint64_t round = node.sent<Heartbeat>(three).back().body.round;
+        for (const NodeId peer : {two, three})
+            node.receive(peer, node.term(), HeartbeatReply{round, Index{peer == two ? last : 0U}});
+        ASSERT_EQ(node.core().status().durable, Index{last - 1});
+        ASSERT_THAT(node.core().holders(), IsEmpty());
+    }
+}
+
 TEST_F(BesideWitness, ALeaderThatHasMissedTheWitnessTooSuspectsItsOwnLink) {
     lead();
     (void)pass_heartbeats(1, {two, three});
