@@ -27,9 +27,10 @@ bool leaves_quorum(const raft::Status& status, const raft::Membership& membershi
 
 void CleanStop::begin(Instant now) {
     replica_.core.begin_to_stop();
-    phase_ = phase_ == Phase::running && leads() ? Phase::choosing : Phase::complete;
-    catch_up_ends_ = now + catch_up_wait_max;
-    phase_ends_ = at_once;
+    const bool settles = leads() || (campaigns() && !replica_.core.membership().witnesses.empty());
+    phase_ = phase_ == Phase::running && settles ? Phase::campaigning : Phase::complete;
+    began_ = now;
+    phase_ends_ = leads() ? at_once : end_of(phase_, now);
 }
 
 void CleanStop::turn(Instant now) {
@@ -40,12 +41,15 @@ void CleanStop::turn(Instant now) {
         phase_ends_ = end_of(phase_, now);
         if (phase_ == Phase::releasing) replica_.core.release_witnesses();
     }
-    if (phase_ == Phase::choosing) phase_ends_ = catch_up_ends_;
+    if (phase_ == Phase::choosing) phase_ends_ = began_ + catch_up_wait_max;
 }
 
 CleanStop::Phase CleanStop::next_phase(Instant now) {
     const bool has_ended = now >= phase_ends_;
     switch (phase_) {
+        case Phase::campaigning:
+            if (leads()) return Phase::choosing;
+            return campaigns() && !has_ended ? phase_ : Phase::complete;
         case Phase::choosing:
             return leads() ? choose_successor(now) : Phase::complete;
         case Phase::transferring:
@@ -67,16 +71,20 @@ CleanStop::Phase CleanStop::next_phase(Instant now) {
 CleanStop::Phase CleanStop::choose_successor(Instant now) {
     const raft::Status status = replica_.core.status();
     const raft::Membership& membership = replica_.core.membership();
-    if (now >= catch_up_ends_ || !leaves_quorum(status, membership)) return Phase::releasing;
+    if (now >= began_ + catch_up_wait_max || !leaves_quorum(status, membership)) return Phase::releasing;
     if (const auto best = best_successor(status, membership); best && replica_.core.hand_over(now, *best)) {
         successor_ = *best;
         log_info("member " + config_.name + " is to stop, and hands over its leadership to " +
                  members_.name_of(successor_));
         return Phase::transferring;
     }
+    // A new leader learns of the followers' disk space with its first heartbeat.
+    const bool awaits_reports = now < began_ + config_.raft.election_timeout_min;
     const bool may_catch_up =
         std::ranges::any_of(status.followers, [&](const raft::FollowerStatus& follower) {
-            return follower.health != raft::Health::failed && follower.room == raft::Room::enough &&
+            const bool may_have_room = follower.room == raft::Room::enough ||
+                                       (follower.room == raft::Room::unknown && awaits_reports);
+            return follower.health != raft::Health::failed && may_have_room &&
                    raft::may_lead(membership, follower.id);
         });
     return may_catch_up ? Phase::choosing : Phase::releasing;
@@ -116,7 +124,8 @@ Instant CleanStop::end_of(Phase phase, Instant now) const {
         std::min(election_timeout, std::max<Duration>(std::chrono::seconds{2}, 4 * members_.round_trip()));
     switch (phase) {
         case Phase::choosing:
-            return catch_up_ends_;
+            return began_ + catch_up_wait_max;
+        case Phase::campaigning:
         case Phase::transferring:
             return now + exchange_max;
         case Phase::following:

@@ -26,6 +26,7 @@ class CleanStop {
   private:
     enum class Phase : std::uint8_t {
         running,
+        campaigning,   // The former leader has stepped down for this member, so the election must end.
         choosing,      // This member leads, and no other is near enough to take over.
         transferring,  // The successor gets the rest of the log, and is elected.
         following,     // The new leader commits its first entries, which this member must not miss.
@@ -35,6 +36,7 @@ class CleanStop {
     };
     // Replica::role lags behind the core until the end of an iteration.
     [[nodiscard]] bool leads() const { return replica_.core.role().kind == raft::RoleKind::leader; }
+    [[nodiscard]] bool campaigns() const { return replica_.core.role().kind == raft::RoleKind::candidate; }
     [[nodiscard]] Phase next_phase(Instant now);
     [[nodiscard]] Phase choose_successor(Instant now);
     [[nodiscard]] Phase watch_transfer(Instant now) const;
@@ -48,7 +50,7 @@ class CleanStop {
 
     Phase phase_ = Phase::running;
     Instant phase_ends_ = never;
-    Instant catch_up_ends_{};
+    Instant began_{};
     NodeId successor_;
     Index last_led_;  // The log ended here when this member last led.
 };

@@ -112,6 +112,20 @@ void write_under_strain(Cluster& cluster, Random& dice) {
         replica->disk().set_sync_time(microseconds{cluster.plan().sync_us_min});
 }
 
+// An idle leader appends entries for time. One may cross the news of a follower's stop, and counts as a
+// write.
+bool misses_entry_until_noticed(Cluster& cluster, NodeId stopped, NodeId leader) {
+    const auto core = [&]() -> const raft::Core& { return cluster.replica(leader).node()->core(); };
+    const auto is_noticed = [&] {
+        const raft::Status status = core().status();
+        const auto follower = std::ranges::find(status.followers, stopped, &raft::FollowerStatus::id);
+        return follower == status.followers.end() || follower->health == raft::Health::failed;
+    };
+    while (!is_noticed())
+        cluster.run_until(cluster.agenda().now() + microseconds{cluster.plan().heartbeat_us / 4});
+    return cluster.replica(stopped).disk().image().durable().last() < core().last();
+}
+
 }  // namespace
 
 void audit_second_copy_and_loss(Cluster& cluster) {
@@ -138,9 +152,12 @@ void audit_clean_stops(Cluster& cluster) {
     std::string order;
     for (const NodeId member : members) {
         order += " " + std::to_string(member.value);
+        const NodeId leader = cluster.leader();
         cluster.replica(member).stop();
         while (cluster.replica(member).is_up())
             cluster.run_until(cluster.agenda().now() + microseconds{cluster.plan().heartbeat_us});
+        if (leader && leader != member && misses_entry_until_noticed(cluster, member, leader))
+            return start_all(cluster);
         cluster.run_until(cluster.agenda().now() + microseconds{dice.below(4 * cluster.plan().election_us)});
     }
     shuffle(members, dice);
