@@ -146,8 +146,10 @@ void SnapshotTaker::turn(Instant now, raft::EntryId applied, const raft::Members
         return;
     }
     if (machine.damage()) return abandon(machine, disk);
-    // Log and snapshots could then double, which is more than the next snapshot and its interval of log take.
-    const bool has_space_to_spare = usage.free_bytes > usage.bytes + 4 * bytes_left_to_log;
+    // Log and snapshots could then double, which is more than the next snapshot and its interval of log take,
+    // without raising NOSPACE.
+    const bool has_space_to_spare =
+        usage.free_bytes > usage.bytes + std::max(4 * bytes_left_to_log, demand.disk_free_min);
     if (demand.last_is_backed_up && has_space_to_spare) {
         due_ = now + backup_pause;
         return;

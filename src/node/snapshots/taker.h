@@ -34,6 +34,7 @@ class SnapshotTaker {
         bool last_is_backed_up = false;  // Keeps the snapshot current while the log has disk space.
         MemoryBudget::SnapshotQueue queue{};
         std::optional<Index> log_needed_after{};  // by followers; honoured while the disk has space to spare
+        std::uint64_t disk_free_min = 0;
     };
     // A member that has this entry catches up much faster through the log than through a snapshot.
     [[nodiscard]] Index cheap_log_start() const;

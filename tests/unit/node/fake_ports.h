@@ -37,7 +37,7 @@ class FakeDisk final : public Disk {
     void mark_corrupt(std::optional<std::string> why) override { corrupt = std::move(why); }
     void dispose(machine::Machine) override {}
     [[nodiscard]] Usage usage() const override {
-        return {.bytes = 0,
+        return {.bytes = used_bytes,
                 .free_bytes = free_bytes,
                 .free_files = 1 << 20,
                 .syncs = 0,
@@ -67,6 +67,7 @@ class FakeDisk final : public Disk {
     std::deque<wire::ChunkName> reads;
     std::map<std::uint64_t, wire::SnapshotManifest> loaded;  // that a write may install
     std::optional<std::string> corrupt;
+    std::uint64_t used_bytes = 0;
     std::uint64_t free_bytes = std::uint64_t{1} << 40;
     std::uint64_t chunk_bytes_waiting = 0;
     bool held = false;

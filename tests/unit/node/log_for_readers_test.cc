@@ -41,6 +41,16 @@ TEST_F(SlowReader, KeepsNoLogOnADiskWithoutSpaceToSpare) {
     EXPECT_GT(status(1).log_start, acknowledged);
 }
 
+TEST_F(SlowReader, KeepsNoLogThatCouldRaiseNospace) {
+    cluster.config().disk_free_bytes_min = std::uint64_t{5} << 30;
+    cluster.disk(1).free_bytes = cluster.config().disk_free_bytes_min + 1000;
+    cluster.disk(1).used_bytes = 2000;
+    cluster.restart(1);
+    cluster.elect(1);
+    fall_behind_two_snapshots();
+    EXPECT_GT(status(1).log_start, acknowledged);
+}
+
 TEST_F(Snapshots, KeepTheLogOfAnAbsentMemberWhileItIsSmallerThanHalfTheState) {
     for (int i = 0; i < 10; ++i)
         write_much();
