@@ -114,7 +114,9 @@ bool Node::State::may_see_hash(Asker asker) const {
 
 // Any caller that the peer port admits gets here, so a joiner may only claim a member that root has added.
 Result<void> Node::State::check_joiner(const wire::Request& request) const {
-    if (std::holds_alternative<wire::MembersRequest>(request.body)) return {};
+    if (std::holds_alternative<wire::MembersRequest>(request.body) ||
+        std::holds_alternative<wire::StatusRequest>(request.body))
+        return {};
     const auto* change = std::get_if<MemberChange>(&request.body);
     const Member* place = change == nullptr ? nullptr : membership.members().find(change->member);
     if (place != nullptr && place->peer_url == change->peer_url &&

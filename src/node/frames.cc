@@ -1,4 +1,5 @@
 // Decodes and validates the frames of clients and peers, and dispatches their requests and messages.
+#include <numeric>
 #include <string>
 #include <utility>
 #include <variant>
@@ -16,6 +17,22 @@ namespace {
 bool is_about_the_node(const wire::Request& request) {
     return std::holds_alternative<wire::StatusRequest>(request.body) ||
            std::holds_alternative<wire::MembersRequest>(request.body);
+}
+
+// A member of 0.28 asks for this at its start, to learn whether the leader's log still continues its own.
+// Memory may have entries that the disk has dropped.
+wire::NodeStatus status_for_peer_port(const wire::NodeStatus& whole, const raft::Core& core) {
+    wire::NodeStatus status;
+    status.role = whole.role;
+    for (std::uint64_t end = whole.log_start; status.log_start < end;) {
+        const std::uint64_t middle = std::midpoint(status.log_start, end);
+        if (core.term_of(Index{middle})) {
+            end = middle;
+        } else {
+            status.log_start = middle + 1;
+        }
+    }
+    return status;
 }
 
 // Keeps a message from advancing the commit index. Returns false if it must be dropped, which Raft tolerates.
@@ -169,6 +186,7 @@ void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Requ
         [&](wire::StatusRequest&) {
             wire::NodeStatus own = status(now);
             if (!may_see_hash(asker)) own.state_hash = own.records_hash = 0;
+            if (asker.route.key() == wire::joiner_socket) own = status_for_peer_port(own, replica.core);
             answers.reply(asker, wire::append_status_reply, own);
         },
         [&](wire::ConnectionsRequest& connections) { clients.serve(now, asker, connections); },
