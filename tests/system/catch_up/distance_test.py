@@ -27,10 +27,10 @@ def seconds_to_catch_up(case):
     follower = case.client(case.follower)
     set_distant(case, case.follower)
     writer = BulkWriter(case, case.leading, keys=KEYS, rate=RATE)
-    time.sleep(DOWN_SECONDS)
+    time.sleep(DOWN_SECONDS)  # The follower falls behind meanwhile.
 
     def lag_seconds():
-        time.sleep(0.05)
+        time.sleep(0.05)  # Faster polling would slow the follower down.
         due = RATE * (time.monotonic() - writer.began) if BOUNDS_SPEED else len(writer.acknowledged)
         return (due - (revision_at(follower) - filled)) / RATE
     began = time.monotonic()

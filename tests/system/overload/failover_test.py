@@ -24,7 +24,7 @@ class KillTheLeader:
         self.addCleanup(flood.process.kill)
         writer = BulkWriter(self, self.leading, in_flight=4, value_bytes=100)
         wait_for(lambda: writer.acknowledged, self.logs)
-        time.sleep(seconds)
+        time.sleep(seconds)  # The kill falls at a random moment of the overload.
         with flood.interrupted():
             self.kill(self.leading)
         return writer.stop()

@@ -25,7 +25,7 @@ class BusyLink(KvbusEtcdForm):
         client = self.client(self.follower)
         quiet = Writer(self, lambda _: (client.Put(key=b"quiet"), client.Range(key=b"quiet")), pause=0.05)
         flood = BulkWriter(self, self.leading)
-        time.sleep(FLOOD_SECONDS)
+        time.sleep(FLOOD_SECONDS)  # The flood must outlast several election timeouts.
         self.assertGreater(len(flood.stop()), 30, "the flood has not filled the link")
         quiet.finish()
 
