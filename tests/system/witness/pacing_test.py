@@ -1,6 +1,7 @@
 """A member that answers and advances sets the writers' pace. The witness stands in only for one that does not."""
 import time
 
+from catch_up.fixture import revision_at
 from conditions.forms import KvbusEtcdForm, wait_until_ready
 from harness.bulk_writer import BulkWriter
 from harness.cluster import wait_for
@@ -45,7 +46,10 @@ class BusyLink(KvbusEtcdForm):
         self.stop(self.follower)
         keys = BulkWriter(self, self.leading, count=100).wait()  # The link carries them in 4 s.
         self.run_member(self.follower, wait=False)
-        self.wait_for_log(self.follower, f"follows {self.leading}", self.log_starts[self.follower])
+        # The leader knows of the return only from a reply, after which it sends the first keys.
+        follower = self.client(self.follower)
+        wait_for(lambda: revision_at(follower) > 1, self.logs)
+        self.assertLess(revision_at(follower), len(keys), "the follower has caught up already")
         self.stop(self.leading)
         assert_has_keys(self, self.follower, keys)
 
