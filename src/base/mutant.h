@@ -156,6 +156,9 @@ enum class Mutant : std::uint8_t {
     busy_link_counts_as_silence,
     slow_disk_counts_as_failed,
     writers_ignore_catch_up,
+
+    // The native client.
+    client_trusts_outdated_members,
 };
 
 #ifdef KVBUS_SIMULATED

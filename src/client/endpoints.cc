@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "wire/limits.h"
 
 namespace kvbus::client {
@@ -125,6 +126,7 @@ bool Endpoints::learn(EndpointId from, const Header& header, const Error* refusa
         return false;
     }
     revision_ = std::max(revision_, header.revision);
+    endpoint.term = header.term;
     endpoint.is_current = header.leader && header.revision >= endpoint.must_reach;
     if (header.leader) leader_term_ = std::max(leader_term_, header.term);
     const bool leader_news =
@@ -143,13 +145,17 @@ bool Endpoints::learn(EndpointId from, const Header& header, const Error* refusa
     return true;
 }
 
-bool Endpoints::learn(std::span<const Member> members) {
+bool Endpoints::learn(std::span<const Member> members, const Header& header) {
     if (!learns_members() || members.empty()) return true;
     bool complete = true;
     free_places();
     for (Endpoint& endpoint : endpoints_) {
         endpoint.general = endpoint.given;
-        endpoint.has_left = endpoint.node && std::ranges::count(members, endpoint.node, &Member::id) == 0;
+        // A node that has missed its own removal lists the members of that time, and none that joined later.
+        bool is_list_current = header.leader && header.term >= endpoint.term;
+        if (mutated(Mutant::client_trusts_outdated_members)) is_list_current = true;
+        const bool is_listed = std::ranges::count(members, endpoint.node, &Member::id) > 0;
+        endpoint.has_left = endpoint.node && !is_listed && (endpoint.has_left || is_list_current);
     }
     for (const Member& member : members) {
         if (member.client_url.empty()) {

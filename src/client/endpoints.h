@@ -68,9 +68,9 @@ class Endpoints {
     // older release is there, which cannot read it.
     [[nodiscard]] ClusterId cluster_at(EndpointId id) const;
     void reads_no_addressee(EndpointId id) { at(id).reads_addressee = false; }
-    // False when it does not tell where every member is: a node knows that of another only after hearing from
-    // it.
-    [[nodiscard]] bool learn(std::span<const Member> members);
+    // `header` is that of the reply with the list. False when the list does not tell where every member is: a
+    // node knows that of another only after hearing from it.
+    [[nodiscard]] bool learn(std::span<const Member> members, const Header& header);
 
     // The endpoint to ask. Sticks to its choice while that is good.
     [[nodiscard]] std::optional<EndpointId> target(Instant now);
@@ -102,8 +102,9 @@ class Endpoints {
         bool free = false;  // another one may take the place
         bool reads_addressee = true;
         bool node_changed = false;
-        bool has_left = false;  // its node is no member any more
-        NodeId node;            // that answers there, once known
+        bool has_left = false;   // its node is no member any more
+        NodeId node;             // that answers there, once known
+        std::uint64_t term = 0;  // of its last reply
         Instant suspect_until{};
         bool is_current = false;  // as of its last reply
         Revision must_reach;      // to be current again, after it was away or did not answer

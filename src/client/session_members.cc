@@ -44,7 +44,7 @@ void Session::learn_members(Instant now, const Header& header, const wire::Membe
     // A node that was removed while it was down keeps its old list for ever.
     if (!header.leader && reply.as_of < members_as_of_) return;
     members_as_of_ = reply.as_of;
-    const bool all_are_placed = endpoints_.learn(reply.members);
+    const bool all_are_placed = endpoints_.learn(reply.members, header);
     for (EndpointId id{1}; id.value <= endpoints_.count(); ++id.value) {
         if (endpoints_.is_connected(id) && !endpoints_.wanted(id))
             disconnected(id, "it is not a member any more");

@@ -356,13 +356,16 @@ constexpr std::array mutants_in_order = std::to_array<MutantInfo>({
     {Mutant::writers_ignore_catch_up, "writers-ignore-catch-up",
      "Writers take so much of the link that a member never catches up.",
      "Writers leave a member enough of the link to finish. See node/replication/catch_up_pace.h"},
+    {Mutant::client_trusts_outdated_members, "client-trusts-outdated-members",
+     "A client stays with a node that has missed its removal, because that node lists no newer member.",
+     "Only a current list of members shows that a node has left. See client/endpoints.h"},
 });
 
 constexpr bool lists_all_mutants() {
     for (std::size_t i = 0; i < mutants_in_order.size(); ++i) {
         if (mutants_in_order[i].mutant != static_cast<Mutant>(i + 1)) return false;
     }
-    return mutants_in_order.back().mutant == Mutant::writers_ignore_catch_up;
+    return mutants_in_order.back().mutant == Mutant::client_trusts_outdated_members;
 }
 static_assert(lists_all_mutants());
 

@@ -257,6 +257,30 @@ TEST_F(SessionMembersTest, AMemberThatLeftIsNotUsedAnyMore) {
     EXPECT_THAT(sent_to(1), SizeIs(testing::Ge(1U))) << "what was outstanding at node 2";
 }
 
+// Node 1 has missed its removal and the arrival of node 2. After a pause, it still believes in its old
+// leader.
+TEST_F(SessionMembersTest, AnOutdatedListDoesNotExcludeANewerMember) {
+    for (const bool believes_in_leader : {false, true}) {
+        options.endpoints = {url(1), url(2)};
+        start();
+        connect(1);
+        const wire::Request fetch = one_sent_to(1);
+        connect(2);
+        leader = 0;
+        term = believes_in_leader ? 3 : 1;
+        answer_members(2, {}, {});
+        leader = believes_in_leader ? 3 : 0;
+        term = 1;
+        answer_members(1, fetch, {member(1, url(1)), member(3, url(3))});
+
+        put("a");
+        refuse(1, one_sent_to(1), Code::unavailable);
+        advance(100ms);
+        expect_silence(1);
+        one_sent_to(2);
+    }
+}
+
 TEST_F(SessionMembersTest, ANodeGivenUnderAnotherNameIsNotConnectedToTwice) {
     options.endpoints = {"tcp://localhost:4370"};
     start_with({member(1, url(1)), member(2, url(2))});
