@@ -123,8 +123,11 @@ void audit_rollback(const Plan& plan) {
         cluster->start();
         cluster->run_until(fork);
     }
-    // A copy of stopped machines, or one of running machines. Only a longer run moves the floor on.
-    if (dice.chance(0.5)) restart_members(first, dice.next());
+    // After a restart, both histories have a leader of the same term. Only a longer run moves the floor on.
+    if (dice.chance(0.5)) {
+        first.run_until(fork + timeout * dice.below(3));
+        restart_members(first, dice.next());
+    }
     first.run_until(fork + timeout * (dice.chance(0.5) ? 6 : 30));
     const raft::Boot boot = first.replica(witness_id).disk().image().boot(founders_of(quiet), {});
     if (!boot.hard_state.record) return;
@@ -132,15 +135,22 @@ void audit_rollback(const Plan& plan) {
     const Index shared{second.checker().committed_count()};
     second.crash(witness_id, for_ever);
     restart_members(second, dice.next());
-    if (dice.chance(0.5)) second.run_until(fork + 40 * timeout);  // The witness boots late.
+    if (dice.chance(0.5)) {  // The witness boots late, and the next leader's floor may be above its own.
+        second.run_until(fork + 40 * timeout);
+        if (dice.chance(0.5)) restart_members(second, dice.next());
+    }
+    // Members that hear a greeting may raise their alarm before they have sent any record.
+    const Instant heard_from = second.agenda().now() + (dice.chance(0.5) ? 6 * timeout : Duration{});
     LoneWitness witness(second.replica(witness_id).config(), boot, second.agenda().now());
     second.tap_frames([&](NodeId /*from*/, NodeId to, const std::string& frame) {
         if (to != witness_id) return;
-        for (auto& [member, greeting] : pass_to(witness, second.agenda().now(), frame))
+        auto greetings = pass_to(witness, second.agenda().now(), frame);
+        if (second.agenda().now() < heard_from) return;
+        for (auto& [member, greeting] : greetings)
             second.agenda().after(
                 {}, [&second, member, greeting] { second.replica(member).peer_frame(greeting); });
     });
-    second.run_until(second.agenda().now() + 12 * timeout);
+    second.run_until(heard_from + 12 * timeout);
 
     // The last entries before the fork may have been stored without being committed.
     constexpr std::uint64_t entries_in_doubt = 4;
