@@ -17,7 +17,7 @@ namespace kvbus::storage {
 namespace {
 
 constexpr int niceness = 10;                                   // what clients wait for goes first
-constexpr Duration rest_max = std::chrono::milliseconds{500};  // a chunk on a slow, busy disk
+constexpr Duration rest_max = std::chrono::milliseconds{500};  // a write on a slow, busy disk
 constexpr Duration trim_interval = std::chrono::seconds{1};
 
 }  // namespace
@@ -104,17 +104,18 @@ void SnapshotThread::run() {
     files_.trim_spare(monotonic_now(), /*free_bytes=*/0);  // no later process can use it
 }
 
-void SnapshotThread::rest(Duration took) {
+void SnapshotThread::rest() {
     std::unique_lock lock(mutex_);
-    work_arrived_.wait_for(lock, std::min(took, rest_max),
+    work_arrived_.wait_for(lock, std::min(monotonic_now() - busy_since_, rest_max),
                            [this] { return closing_ || hurries_.load(std::memory_order_relaxed); });
+    busy_since_ = monotonic_now();
 }
 
 Result<void> SnapshotThread::store_now(const wire::SnapshotChunk& chunk) {
-    const Instant begun = monotonic_now();
+    busy_since_ = monotonic_now();
     const std::uint64_t snapshot = chunk.name.snapshot;
     auto stored = lost_.contains(snapshot) ? Result<void>{} : give_up_when_full(snapshot, write(chunk));
-    rest(monotonic_now() - begun);
+    rest();
     if (bytes_waiting_.fetch_sub(chunk.bytes.size(), std::memory_order_relaxed) == chunk.bytes.size())
         hurries_.store(false, std::memory_order_relaxed);
     return stored;
@@ -123,7 +124,7 @@ Result<void> SnapshotThread::store_now(const wire::SnapshotChunk& chunk) {
 // What the log has in reserve is free when it was given up, and is not for snapshots.
 Result<void> SnapshotThread::write(const wire::SnapshotChunk& chunk) {
     if (reports_.free_bytes() < chunk.bytes.size()) return no_space(files_.dir(), "write a snapshot");
-    return files_.store(chunk);
+    return files_.store(chunk, [this] { rest(); });
 }
 
 Result<void> SnapshotThread::sync_now(std::uint64_t snapshot) {

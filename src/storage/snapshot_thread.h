@@ -59,7 +59,7 @@ class SnapshotThread {
     using Work = std::function<Result<void>()>;
     void add(Work work);
     void run();
-    void rest(Duration took);  // as long as a write took, so that the log has the disk for half of the time
+    void rest();  // as long as the thread was busy, so that the log has the disk for half of the time
     Result<void> store_now(const wire::SnapshotChunk& chunk);
     Result<void> write(const wire::SnapshotChunk& chunk);
     Result<void> sync_now(std::uint64_t snapshot);
@@ -67,10 +67,11 @@ class SnapshotThread {
     Result<void> load_now(const wire::SnapshotManifest& manifest, bool builds);
     Result<void> read_now(const wire::ChunkName& chunk);
 
-    SnapshotStore files_;  // these four are the thread's
+    SnapshotStore files_;  // these five are the thread's
     std::map<std::uint64_t, Error> lost_;
     machine::Limits limits_;
     Reports reports_;
+    Instant busy_since_;
 
     std::atomic<std::uint64_t> bytes_waiting_ = 0;
     std::atomic<bool> hurries_ = false;

@@ -4,9 +4,11 @@
 #include <future>
 #include <memory>
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 
 #include "base/clock.h"
+#include "storage/file.h"
 #include "storage/snapshot_support.h"
 #include "storage/snapshot_thread.h"
 #include "storage/support.h"
@@ -58,6 +60,23 @@ TEST_F(SpareTableTest, LongerAndShorterSnapshotsOverwriteOneFile) {
         snapshots().remove(id);
         EXPECT_TRUE(equivalent(spare_, witness));
     }
+}
+
+using SnapshotTableTest = SpareTableTest;
+
+TEST_F(SnapshotTableTest, TheWriterCanRestAfterEachQuarterOfAChunk) {
+    const bool is_direct = File::open(spare_, O_WRONLY)->takes_direct_io();
+    constexpr int chunks = 4;
+    int rests = 0;
+    for (std::uint32_t number = 0; number < chunks; ++number) {
+        const wire::SnapshotChunk chunk{{.snapshot = 2, .number = number}, std::string(1 << 20, 'x')};
+        ASSERT_TRUE(snapshots().store(chunk, [&] { ++rests; }).ok());
+    }
+    const int rests_while_storing = rests;
+    ASSERT_TRUE(snapshots().sync(2).ok());
+    EXPECT_EQ(rests, rests_while_storing);
+    // RocksDB holds the last chunk back. A buffered write does not wait for the disk, and needs no rest.
+    EXPECT_GE(rests, is_direct ? 4 * (chunks - 1) : 0);
 }
 
 TEST_F(SpareTableTest, GoesWhenNoSnapshotFollows) {

@@ -23,8 +23,9 @@ Result<void> SnapshotStore::open(std::uint64_t snapshot) {
     return files_.open(snapshot);
 }
 
-Result<void> SnapshotStore::store(const wire::SnapshotChunk& chunk) {
-    return is_in_tables(chunk.name.snapshot) ? tables_->store(chunk) : files_.store(chunk);
+Result<void> SnapshotStore::store(const wire::SnapshotChunk& chunk, std::function<void()> after_write) {
+    return is_in_tables(chunk.name.snapshot) ? tables_->store(chunk, std::move(after_write))
+                                             : files_.store(chunk);
 }
 
 Result<void> SnapshotStore::sync(std::uint64_t snapshot) {

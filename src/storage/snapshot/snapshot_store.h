@@ -4,6 +4,7 @@
 // The functions and their errors are those of storage/snapshot_files.h. Owned by one thread at a time.
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "storage/snapshot/snapshot_tables.h"
@@ -17,7 +18,8 @@ class SnapshotStore {
     explicit SnapshotStore(const Rocks& rocks);         // `rocks` must outlive all calls.
 
     [[nodiscard]] Result<void> open(std::uint64_t snapshot);
-    [[nodiscard]] Result<void> store(const wire::SnapshotChunk& chunk);
+    [[nodiscard]] Result<void> store(const wire::SnapshotChunk& chunk,
+                                     std::function<void()> after_write = {});
     [[nodiscard]] Result<void> sync(std::uint64_t snapshot);
     [[nodiscard]] Result<std::string> read(const wire::ChunkName& chunk) const;
     void remove(std::uint64_t snapshot);

@@ -4,6 +4,7 @@
 #include <limits>
 #include <memory>
 #include <system_error>
+#include <utility>
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -34,17 +35,41 @@ Error table_error(const Rocks& rocks, std::string_view verb, const rocksdb::Stat
     return rocksdb_error(rocks.dir, fmt::format("{} a snapshot in {}", verb, rocks.dir.native()), status);
 }
 
-// Writes over a file that exists, where RocksDB would truncate it first.
-class Overwriting final : public rocksdb::FileSystemWrapper {
+class TableFile final : public rocksdb::FSWritableFileOwnerWrapper {
   public:
-    Overwriting() : FileSystemWrapper(FileSystem::Default()) {}
+    TableFile(std::unique_ptr<rocksdb::FSWritableFile> file, const std::function<void()>& after_write)
+        : FSWritableFileOwnerWrapper(std::move(file)), after_write_(after_write) {}
 
-    [[nodiscard]] const char* Name() const override { return "Overwriting"; }
+    using FSWritableFileOwnerWrapper::PositionedAppend;
+    rocksdb::IOStatus PositionedAppend(const rocksdb::Slice& data, std::uint64_t offset,
+                                       const rocksdb::IOOptions& options,
+                                       rocksdb::IODebugContext* debug) override {
+        rocksdb::IOStatus status = target()->PositionedAppend(data, offset, options, debug);
+        if (after_write_) after_write_();
+        return status;
+    }
+
+  private:
+    const std::function<void()>& after_write_;
+};
+
+class TableFileSystem final : public rocksdb::FileSystemWrapper {
+  public:
+    explicit TableFileSystem(const std::function<void()>& after_write)
+        : FileSystemWrapper(FileSystem::Default()), after_write_(after_write) {}
+
+    [[nodiscard]] const char* Name() const override { return "TableFileSystem"; }
+    // Writes over a file that exists, where RocksDB would truncate it first.
     rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
                                       std::unique_ptr<rocksdb::FSWritableFile>* file,
                                       rocksdb::IODebugContext* debug) override {
-        return target()->ReuseWritableFile(name, name, options, file, debug);
+        rocksdb::IOStatus status = target()->ReuseWritableFile(name, name, options, file, debug);
+        if (status.ok()) *file = std::make_unique<TableFile>(std::move(*file), after_write_);
+        return status;
     }
+
+  private:
+    const std::function<void()>& after_write_;
 };
 
 // A table is read from its end, and a spare may have been longer.
@@ -100,8 +125,10 @@ struct SnapshotTables::Snapshot {
 
     std::map<wire::ChunkName, Place> chunks;
     std::uint64_t next_serial = 0;
-    bool is_own = true;  // This process wrote it. An older table may be hard-linked to a copy.
-    std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(std::make_shared<Overwriting>());
+    bool is_own = true;                 // This process wrote it. An older table may be hard-linked to a copy.
+    std::function<void()> after_write;  // It is set only during store().
+    std::unique_ptr<rocksdb::Env> env =
+        rocksdb::NewCompositeEnv(std::make_shared<TableFileSystem>(after_write));
     std::unique_ptr<rocksdb::SstFileWriter> table;  // Null once the table is ingested.
 };
 
@@ -145,14 +172,16 @@ Result<void> SnapshotTables::begin_table(std::uint64_t id, Snapshot& snapshot) {
     return {};
 }
 
-Result<void> SnapshotTables::store(const wire::SnapshotChunk& chunk) {
+Result<void> SnapshotTables::store(const wire::SnapshotChunk& chunk, std::function<void()> after_write) {
     const std::uint64_t id = chunk.name.snapshot;
     Snapshot& snapshot = snapshots_[id];
     if (!snapshot.table) {
         if (auto begun = begin_table(id, snapshot); !begun.ok()) return begun;
     }
     const std::uint64_t serial = snapshot.next_serial++;
+    snapshot.after_write = std::move(after_write);
     const rocksdb::Status status = snapshot.table->Put(chunk_key(id, serial), chunk.bytes);
+    snapshot.after_write = nullptr;
     if (!status.ok()) return table_error(rocks_, "write", status);
     snapshot.chunks[chunk.name] = {wire::header_of(chunk), serial};
     return {};

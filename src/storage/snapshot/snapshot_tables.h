@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -33,7 +34,8 @@ class SnapshotTables {
     ~SnapshotTables();
 
     [[nodiscard]] Result<bool> open(std::uint64_t snapshot);  // Returns whether RocksDB has the snapshot.
-    [[nodiscard]] Result<void> store(const wire::SnapshotChunk& chunk);
+    // Calls `after_write`, if given, after each of the direct writes into which the chunk is divided.
+    [[nodiscard]] Result<void> store(const wire::SnapshotChunk& chunk, std::function<void()> after_write);
     [[nodiscard]] Result<void> sync(std::uint64_t snapshot);
     [[nodiscard]] Result<std::string> read(const wire::ChunkName& chunk) const;
     void remove(std::uint64_t snapshot);
