@@ -70,9 +70,14 @@ std::uint64_t SnapshotTaker::head_start(const raft::Membership& membership, std:
     if (!in_step_with_) return 0;
     const auto& voters = membership.voters;
     const auto rank = [&](NodeId node) {  // A node that is no voter counts as the first.
-        return static_cast<std::size_t>(std::ranges::find(voters, node) - voters.begin());
+        return static_cast<std::size_t>(
+            std::count_if(voters.begin(), std::ranges::find(voters, node),
+                          [&](NodeId voter) { return !raft::is_witness(membership, voter); }));
     };
-    return interval / voters.size() * ((voters.size() + rank(self_) - rank(*in_step_with_)) % voters.size());
+    const std::size_t disks = rank(NodeId{});
+    // If each commit needs all of these disks, snapshots in turn would slow the writes for twice as long.
+    if (disks <= voters.size() / 2 + 1) return 0;
+    return interval / disks * ((disks + rank(self_) - rank(*in_step_with_)) % disks);
 }
 
 bool SnapshotTaker::is_due(const Demand& demand, Index applied, const raft::Membership& membership,

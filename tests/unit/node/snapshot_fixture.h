@@ -25,7 +25,9 @@ inline Config small_snapshots() {
 
 class Snapshots : public ::testing::Test {
   protected:
-    explicit Snapshots(int nodes = 3) : cluster(nodes, small_snapshots()) { cluster.elect(1); }
+    explicit Snapshots(int nodes = 3, int witness = 0) : cluster(nodes, small_snapshots(), witness) {
+        cluster.elect(1);
+    }
 
     // As many bytes of log as snapshots are taken at, in keys of their own.
     void write_much(int node = 1) {

@@ -25,6 +25,8 @@ TEST_F(Snapshots, AreTakenWhenTheLogHasGrownAndReplaceIt) {
 
 class StaggeredSnapshots : public Snapshots {
   protected:
+    using Snapshots::Snapshots;
+
     // In entries; an interval has 24.
     std::int64_t distance(int one, int other) {
         return std::abs(static_cast<std::int64_t>(status(one).snapshot_index - status(other).snapshot_index));
@@ -47,6 +49,27 @@ TEST_F(StaggeredSnapshots, StayApartAlsoAfterARestart) {
         EXPECT_GE(std::min({distance(1, 2), distance(2, 3), distance(1, 3)}), 5) << "round " << round;
         cluster.restart(2);
     }
+}
+
+struct SnapshotsOfTwoAndAWitness : StaggeredSnapshots {
+    SnapshotsOfTwoAndAWitness() : StaggeredSnapshots(3, 3) {}
+};
+
+TEST_F(SnapshotsOfTwoAndAWitness, AreTakenTogether) {
+    overwrite();
+    EXPECT_GT(status(1).snapshot_index, 0U);
+    EXPECT_LE(distance(1, 2), 1);
+}
+
+struct SnapshotsOfFourAndAWitness : StaggeredSnapshots {
+    SnapshotsOfFourAndAWitness() : StaggeredSnapshots(5, 5) {}
+};
+
+TEST_F(SnapshotsOfFourAndAWitness, ShareTheIntervalAmongTheFour) {
+    overwrite();
+    const auto indexes = {status(1).snapshot_index, status(2).snapshot_index, status(3).snapshot_index,
+                          status(4).snapshot_index};
+    EXPECT_NEAR(static_cast<double>(std::max(indexes) - std::min(indexes)), 18, 1);
 }
 
 TEST_F(StaggeredSnapshots, AReceiverPartsFromTheHolder) {
