@@ -1,6 +1,7 @@
 #include "launcher/exports/exporter.h"
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 #include "base/check.h"
@@ -15,9 +16,10 @@ namespace kvbus::launcher {
 namespace {
 
 constexpr std::size_t export_piece_bytes = 1 << 20;
-// The log waits behind a probe, and all members probe at the same size. The slowest disk takes under a
-// second.
 constexpr std::size_t probe_bytes = 8 << 20;
+// The log waits behind a burst of a probe. If that took an election timeout, the member would count as
+// stalled.
+constexpr Duration short_burst_time = std::chrono::milliseconds{250};
 constexpr std::size_t pieces_queued_max = 8;
 constexpr Duration leaderless_delay_min = std::chrono::seconds{2};
 constexpr Duration queue_poll_interval = std::chrono::milliseconds{1};
@@ -89,13 +91,23 @@ void Exporter::measure_disk() {
     std::string piece(export_piece_bytes, '\0');
     Random random(random_seed());
     std::ranges::generate(piece, [&] { return static_cast<char>(random.next()); });  // A disk may compress.
-    Result<ExportFile> file = database_.create(probe_bytes);
-    const Instant began = monotonic_now();
-    while (file && file->size() < probe_bytes)
-        if (is_stopping_ || !file->append(piece)) return;
-    if (!file || !file->sync()) return;
-    const std::chrono::duration<double> time = monotonic_now() - began;
-    disk_rate_ = std::max(disk_rate_.load(), probe_bytes / time.count());
+    Result<ExportFile> file = database_.create(2 * probe_bytes);
+    double best_rate = disk_rate_;
+    // Only a long burst shows the rate of a fast disk with slow flushes.
+    for (std::size_t burst = export_piece_bytes; file && file->size() < probe_bytes;) {
+        const Instant began = monotonic_now();
+        for (std::size_t written = 0; written < burst; written += piece.size())
+            if (is_stopping_ || !file->append(piece)) return;
+        if (!file->sync()) return;
+        const std::chrono::duration<double> time = monotonic_now() - began;
+        best_rate = std::max(best_rate, static_cast<double>(burst) / time.count());
+        if (time < short_burst_time) {
+            burst *= 2;
+        } else {
+            std::this_thread::sleep_for(2 * short_burst_time);  // The log's backlog goes first.
+        }
+    }
+    disk_rate_ = best_rate;
 }
 
 // --- without a leader --------------------------------------------------------------------------------------

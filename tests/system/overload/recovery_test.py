@@ -9,7 +9,7 @@ import unittest
 from etcd_api.fixture import figure_of
 from harness.cluster import BOUNDS_SPEED
 from harness.conditions import HOST
-from overload.fixture import IS_ETCD, NAMES, Load, OverloadCase, names_of
+from overload.fixture import IS_ETCD, NAMES, Load, OverloadCase, is_witness, names_of
 from overload.scarcities import ScarceDisk, ScarceLink, ScarceMemory, ScarceProcessor
 
 CALM, OVERLOAD, RECOVERY = 4, 20, 5  # seconds
@@ -79,6 +79,8 @@ class OverloadThenRecover:
             self.assertLess(longest, self.longest_ms, figures)
             self.assertGreater(share, 0.7, figures)
             self.assertLessEqual(recovery, RECOVERY, (figures, flood.between(CALM + OVERLOAD, END)))
+            for each in filter(is_witness, NAMES):
+                self.assertNotIn("the witness stands in", (self.dir / f"{each}.log").read_text(), "no member has failed")
 
     def check_peak(self, mebibytes):
         """Only a member with a budget has a bound."""
