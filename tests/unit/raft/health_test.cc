@@ -47,6 +47,20 @@ TEST_F(Rounds, AMemberThatReturnsCatchesUpIfItsFirstRoundIsLong) {
     EXPECT_EQ(at_ms(7100, 120, 121), Health::current);
 }
 
+TEST_F(Rounds, AFailureEndsTheRoundInProgress) {
+    EXPECT_EQ(at_ms(0, 5, 10), Health::unknown);
+    seen.has_failed = true;
+    EXPECT_EQ(at_ms(200, 5, 10), Health::failed);
+    seen.has_failed = false;
+    EXPECT_EQ(at_ms(6000, 5, 100), Health::returning);
+}
+
+TEST_F(Rounds, IdleTimeBelongsToNoRound) {
+    EXPECT_EQ(at_ms(0, 5, 10), Health::unknown);
+    EXPECT_EQ(at_ms(100, 10, 10), Health::current);
+    EXPECT_EQ(at_ms(6000, 10, 11), Health::current);
+}
+
 TEST_F(Rounds, ANewLeaderContinuesACatchUp) {
     EXPECT_EQ(at_ms(0, 0, 100), Health::unknown);
     EXPECT_EQ(at_ms(500, 20, 100), Health::catching_up);

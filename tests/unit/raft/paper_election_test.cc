@@ -7,13 +7,6 @@
 namespace kvbus::raft::test {
 namespace {
 
-VoteReply vote(bool granted) {
-    return {.pre = false, .granted = granted};
-}
-VoteRequest vote_request(EntryId last) {
-    return {.pre = false, .last = last};
-}
-
 // 5.2: "A server remains in follower state as long as it receives valid RPCs from a leader or candidate."
 TEST(Election, AFollowerThatHearsFromTheLeaderStaysAFollower) {
     Subject follower;

@@ -5,13 +5,6 @@
 namespace kvbus::raft::test {
 namespace {
 
-VoteReply vote(bool granted) {
-    return {.pre = false, .granted = granted};
-}
-VoteRequest vote_request(EntryId last) {
-    return {.pre = false, .last = last};
-}
-
 // 5.1: "If a server receives a request with a stale term number, it rejects the request."
 TEST(Terms, ARequestWithAStaleTermIsRejected) {
     const std::vector<Subject::Body> requests{vote_request(at(1, 9)),

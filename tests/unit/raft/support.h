@@ -81,6 +81,11 @@ class Subject {
     void lose(NodeId peer);
     void abstain(bool abstains);
     void set_room(Room room) { core_.set_room(room); }
+    void set_round_trip(Duration round_trip) { core_.set_round_trip(round_trip); }
+    void link_is_busy(NodeId peer, std::uint64_t bytes) { core_.link_is_busy(peer, bytes); }
+    void snapshot_part_sent(NodeId peer) { core_.snapshot_part_sent(now_, peer, 1); }
+    void begin_to_stop() { core_.begin_to_stop(); }
+    void release_witnesses() { core_.release_witnesses(); }
     [[nodiscard]] bool most_have_room() const { return core_.most_have_room(); }
     void restart();  // a crash: writes in flight are lost
     Result<EntryId> propose(std::string_view data);
@@ -145,6 +150,12 @@ class Subject {
     std::vector<LogFetch> fetches_;
 };
 
+inline VoteReply vote(bool granted) {
+    return {.pre = false, .granted = granted};
+}
+inline VoteRequest vote_request(EntryId last) {
+    return {.pre = false, .last = last};
+}
 inline AppendReply rejected(std::uint64_t previous, EntryId hint) {
     return {.accepted = false, .match = Index{previous}, .hint = hint};
 }

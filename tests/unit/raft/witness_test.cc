@@ -50,6 +50,11 @@ TEST_F(AtWitness, VotesByFloorAndHolders) {
     EXPECT_EQ(vote(two, 5, at(3, 6)), (WitnessVote{{false, true}, {}}));
 }
 
+TEST_F(AtWitness, NamesTheOtherMembersToACandidateBelowTheFloor) {
+    store(at(2, 5), {});
+    EXPECT_EQ(vote(two, 3, at(2, 4)), (WitnessVote{{false, false}, {one}}));
+}
+
 TEST_F(AtWitness, AcknowledgesOnlyTheRecordThatItHolds) {
     store(at(2, 5), {});
     witness.ask(one, 2, WitnessRequest{{Term{2}, 1, at(2, 5), {one}}});
@@ -244,6 +249,21 @@ TEST_F(BesideWitness, ACandidateThatIsBeingRemovedAsksTheWitnessLast) {
     EXPECT_FALSE(node.only<VoteRequest>(three).body.pre);
     node.ask(three, 2, WitnessVote{{false, true}});
     EXPECT_EQ(node.kind(), RoleKind::leader);
+}
+
+TEST_F(BesideWitness, ACandidateThatIsBeingAddedAsksTheWitnessOnlyWhenNoOtherVoteIsMissing) {
+    const Membership joint{
+        .voters = {one, two, three, four, five}, .outgoing = {two, three, four}, .witnesses = {three}};
+    node.ask(two, 1, append(at(1, 1), {{at(1, 2), EntryType::membership, encode(joint)}}));
+    node.time_out();
+    for (const NodeId voter : {two, four})
+        node.ask(voter, 2, VoteReply{true, true});
+    ASSERT_EQ(node.kind(), RoleKind::candidate);
+    EXPECT_THAT(node.sent<VoteRequest>(three), IsEmpty());
+    node.ask(five, 2, VoteReply{false, true});
+    EXPECT_THAT(node.sent<VoteRequest>(three), IsEmpty());
+    node.ask(four, 2, VoteReply{false, true});
+    EXPECT_EQ(node.sent<VoteRequest>(three).size(), 1U);
 }
 
 TEST_F(BesideWitness, TheOnlyHolderGoesOnWithoutTheWitness) {
