@@ -65,5 +65,18 @@ TEST_F(Snapshots, KeepTheLogOfAnAbsentMemberWhileItIsSmallerThanHalfTheState) {
     EXPECT_GT(status(1).log_start, acknowledged);
 }
 
+TEST_F(Snapshots, CountAsProgressOfTheMemberThatFetchesThem) {
+    cut_off(3);
+    for (int i = 0; i < 6; ++i)
+        write_much();
+    const auto third = [&] { return cluster.node(1).core().status().followers.at(1); };
+    const std::uint64_t before = third().delivered_bytes;
+    cluster.heal();
+    for (int steps = 0; steps < 2000 && third().delivered_bytes == before; ++steps)
+        cluster.step();
+    EXPECT_TRUE(third().needs_snapshot);
+    EXPECT_EQ(third().health, raft::Health::returning);
+}
+
 }  // namespace
 }  // namespace kvbus::node::testing

@@ -239,5 +239,37 @@ TEST_F(WithWitness, ItsMachineIsReportedByTheMembersAndRaisesNoAlarm) {
     EXPECT_EQ(seen.witness_report.certificate.expires_soon, 1U);
 }
 
+TEST_F(WithWitness, OnlyTheWitnessThatVotesIsReported) {
+    const auto change = [&](const MemberChange& asked) {
+        cluster.request(1, "operator", {.id = 1, .body = asked});
+        cluster.advance(100ms);
+        ASSERT_TRUE(std::holds_alternative<wire::MembersReply>(cluster.replies(1, "operator").at(0).body));
+    };
+    cluster.cut(4);
+    change({.kind = MemberChangeKind::add_witness,
+            .member = NodeId{4},
+            .name = "n4",
+            .peer_url = "tcp://n4:4371",
+            .stays_learner = true});
+    cluster.deliver(1,
+                    cluster.frame(4, 1, wire::Greeting{.name = "n4", .version = "99", .is_witness = true}));
+    EXPECT_EQ(status(1).witness_version, status(1).version);
+    change({.kind = MemberChangeKind::remove, .member = NodeId{3}});
+    EXPECT_EQ(status(1).witness_version, "");
+}
+
+TEST_F(WithWitness, AFollowerIsNotTakenForSilentBehindALargeWriteThatItForwards) {
+    cluster.cut(2);
+    cluster.request(2, "writer", put(1, "key", std::string(300'000, 'v')));
+    cluster.step();
+    const std::vector<std::string> forwards = cluster.sent<wire::Forward>(2);
+    ASSERT_EQ(forwards.size(), 2U);
+    cluster.deliver(1, forwards.front());  // The write itself is still on the link.
+    cluster.advance(400ms);
+    EXPECT_EQ(status(1).witness_stands_in, 0U);
+    cluster.advance(150ms);
+    EXPECT_EQ(status(1).witness_stands_in, 1U);
+}
+
 }  // namespace
 }  // namespace kvbus::node::testing
