@@ -77,6 +77,63 @@ TEST_F(Doctor, ExaminesTheWitnessByTheMemberThatHasHeardItLast) {
               "mixed-versions: the members run different releases: 0.9 on n3, 1 on n1 n2\n");
 }
 
+// The witness is node 3. It has no client port, so only the members report on it.
+class DoctorBesideWitness : public Doctor {
+  protected:
+    DoctorBesideWitness() {
+        survey_.pop_back();
+        for (const std::size_t id : {1, 2}) {
+            node(id).witnesses = {NodeId{3}};
+            node(id).witness_version = "1";
+        }
+    }
+};
+
+TEST_F(DoctorBesideWitness, CountsTheReleaseOfTheWitness) {
+    node(1).witness_version = node(2).witness_version = "2";
+    EXPECT_EQ(found(), "mixed-versions: the members run different releases: 1 on n1 n2, 2 on n3\n");
+    node(2).version = "2";
+    EXPECT_EQ(found(), "mixed-versions: the members run different releases: 1 on n1, 2 on n2 n3\n");
+}
+
+TEST_F(DoctorBesideWitness, PassesOverAMemberThatHasNoReportOfTheWitness) {
+    node(1).witness_version = "";
+    EXPECT_EQ(found(), "");
+    node(2).witness_version = "";
+    EXPECT_EQ(found(), "");
+}
+
+TEST_F(DoctorBesideWitness, DoesNotBlameAWitnessWithoutAVoteForTheOneThatVotes) {
+    for (const std::size_t id : {1, 2}) {
+        node(id).peers.push_back({NodeId{4}, "n4"});
+        node(id).peers.back().is_learner = true;
+        node(id).witnesses.push_back(NodeId{4});
+        node(id).witness_version = "2";
+        node(id).witness_report.disk_free_min_bytes = 1;
+    }
+    node(1).witness_lacks_record = 1;
+    EXPECT_EQ(found(),
+              "witness-record: the witness n3 has not stored the record of the leader n1\n"
+              "disk-nearly-full: the disk of the witness n3 has only 0 B free\n"
+              "mixed-versions: the members run different releases: 1 on n1 n2, 2 on n3\n");
+}
+
+TEST_F(DoctorBesideWitness, ReadsTheCertificateOfTheWitnessByTheClockOfAMember) {
+    node(1).witness_report.certificate = {"peer.crt", 3600, 1};
+    node(1).time_of_day_ms = 3'600'000;
+    EXPECT_EQ(found(), "certificate-expiry: a certificate in peer.crt of the witness n3 has expired\n");
+}
+
+TEST_F(DoctorBesideWitness, TellsAMajorityThatWaitsForAMemberFromAMinority) {
+    survey_[0].answer = Error{Code::connection, "refused"};
+    node(2).header.leader = {};
+    EXPECT_THAT(found(), testing::HasSubstr("no member says that it leads; 2 of 3 voters run"));
+    node(2).alarms.push_back({std::string(wire::witness_alarm)});
+    EXPECT_THAT(found(), testing::HasSubstr("no member says that it leads, although 2 of 3 voters run"));
+    node(2).peers[1].silence_ms = 9000;
+    EXPECT_THAT(found(), testing::HasSubstr("no member says that it leads; 1 of 3 voters run"));
+}
+
 TEST_F(Doctor, ADeadMemberLeavesNoMargin) {
     survey_[2].answer = Error{Code::connection, "refused"};
     EXPECT_EQ(found(), "no-answer: n3 does not answer: refused\n");  // its leader hears it
