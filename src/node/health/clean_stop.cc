@@ -41,7 +41,6 @@ void CleanStop::turn(Instant now) {
         phase_ends_ = end_of(phase_, now);
         if (phase_ == Phase::releasing) replica_.core.release_witnesses();
     }
-    if (phase_ == Phase::choosing) phase_ends_ = began_ + catch_up_wait_max;
 }
 
 CleanStop::Phase CleanStop::next_phase(Instant now) {
