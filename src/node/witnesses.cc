@@ -66,8 +66,7 @@ std::string Witnesses::alarm_message(Instant now) const {
         return "the cluster waits for member " + names + ", which may have writes that " + config_.name +
                " lacks, and may still be serving. Start or reconnect " + names +
                "; if its data is gone for good, switch its machine off, and see RECOVERY.md, 'The member "
-               "that the "
-               "witness needs is lost'";
+               "that the witness needs is lost'";
     }
     if (const std::vector<NodeId> holders = core.holders(); !holders.empty())
         return "the witness stands in, so new writes may be only on the disk of " +
@@ -76,8 +75,7 @@ std::string Witnesses::alarm_message(Instant now) const {
     if (core.record_state() == raft::RecordState::overdue)
         return "the witness has not stored the record of the leader " + config_.name +
                ", and may be unable to stand in. Look at its service, its link and its log, and stop no "
-               "member "
-               "until then";
+               "member until then";
     return {};
 }
 

@@ -67,8 +67,8 @@ struct FollowerStatus {
     Room room = Room::unknown;        // as it last said
     bool has_latest_record = false;   // It is a witness, and has acknowledged that record.
     Health health = Health::unknown;  // A witness is either current or has failed.
-    std::uint64_t delivered_bytes =
-        0;  // Counts the entries and parts of snapshots that it has got in this term.
+    // Counts the entries and parts of snapshots that it has got in this term.
+    std::uint64_t delivered_bytes = 0;
 };
 
 // What a leader knows of the record at the voting witness.

@@ -21,8 +21,8 @@ constexpr int timeouts_between_floors = 10;
 // In this many long election timeouts, the other members notice a lossy leader and replace it.
 constexpr int timeouts_of_suspicion = 2;
 
-using Position =
-    std::optional<Index>;  // A voter that does not keep up has none, which is less than any index.
+// A voter that does not keep up has none, which is less than any index.
+using Position = std::optional<Index>;
 
 Position position_of(State& state, NodeId voter) {
     if (voter == state.config.self) return is_own_disk_stalled(state) ? Position{} : state.log.durable();

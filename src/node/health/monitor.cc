@@ -28,8 +28,7 @@ constexpr std::string_view advice_beside_witness =
 
 constexpr std::string_view advice_for_witness_of_other_history =
     "Check that the members' volumes are mounted. To go on with the data that they have now, stop the "
-    "witness, "
-    "empty its data directory, and start it again (RECOVERY.md, A cluster that was founded twice)";
+    "witness, empty its data directory, and start it again (RECOVERY.md, A cluster that was founded twice)";
 
 std::string_view advice_in_outage(bool disk_is_empty, bool is_under_kvbus_etcd) {
     if (disk_is_empty && is_under_kvbus_etcd)
