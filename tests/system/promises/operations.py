@@ -64,6 +64,9 @@ def replace_member(played, old):
     cluster, new = played.cluster, successor_of(old)
     played.note(f"replace {old} by {new}")
     cluster.join(new)
+    if old in cluster.learners:  # A new member must serve only once it has caught up, for which 'member replace' waits itself.
+        client = cluster.client(new)
+        played.wait(lambda: isinstance(client.attempt("Range", 10 * cluster.election_seconds, key=b"quiet"), dict), lambda: f"{new} to catch up")
     command = f"member remove {old}" if old in cluster.learners else f"member replace {old} {new} --wait 10s"
     played.run_kvctl(command, is_done=lambda: cluster.nodes[old].poll() is not None)
     cluster.exchange(old, new)
