@@ -99,6 +99,8 @@ void direct(State& state, WitnessProgress& witness, const Reach& reach) {
     } else {
         const bool is_heard = answers_promptly(state, *follower(state, witness.id));
         if (!all_have(state, holders, floor.index) || !(is_heard || restores)) return;
+        // The missing members have probably stopped too. They must not come to depend on this one.
+        if (record.holders.empty() && state.election.is_stopping) return;
         if (record.holders.empty() && suspects_own_link(state, witness))
             return sometimes(Sometimes::leader_suspects_own_link);
     }

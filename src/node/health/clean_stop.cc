@@ -83,8 +83,10 @@ CleanStop::Phase CleanStop::choose_successor(Instant now) {
         std::ranges::any_of(status.followers, [&](const raft::FollowerStatus& follower) {
             const bool may_have_room = follower.room == raft::Room::enough ||
                                        (follower.room == raft::Room::unknown && awaits_reports);
-            return follower.health != raft::Health::failed && may_have_room &&
-                   raft::may_lead(membership, follower.id);
+            // While a follower loads a snapshot, its log stands still.
+            const bool advances =
+                follower.health != raft::Health::failed || (follower.needs_snapshot && follower.heard_lately);
+            return advances && may_have_room && raft::may_lead(membership, follower.id);
         });
     return may_catch_up ? Phase::choosing : Phase::releasing;
 }

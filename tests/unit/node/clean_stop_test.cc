@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "unit/node/fake_ports.h"
+#include "unit/node/snapshot_fixture.h"
 
 namespace kvbus::node::testing {
 namespace {
@@ -191,6 +191,27 @@ TEST_F(StoppingBesideWitness, AFormerLeaderDoesNotWaitForEverForASuccessorThatCo
     for (const int node : {2, 3})
         cluster.disk(node).held = true;
     EXPECT_EQ(wait_for_stop(1) / 100ms, 10);
+}
+
+struct StoppingBesideSnapshot : Snapshots {
+    StoppingBesideSnapshot() : Snapshots(3, 3) {}
+};
+
+TEST_F(StoppingBesideSnapshot, ALeaderWaitsForAMemberThatLoadsIt) {
+    cut_off(2);
+    for (int i = 0; i < 6; ++i)
+        write_much();
+    cluster.disk(2).held = true;
+    cluster.heal();
+    cluster.advance(2s);
+    ASSERT_FALSE(cluster.disk(2).loads.empty());
+    cluster.node(1).begin_to_stop(cluster.now());
+    cluster.advance(5s);
+    EXPECT_FALSE(cluster.node(1).may_stop());
+    cluster.disk(2).held = false;
+    cluster.advance(1s);
+    EXPECT_TRUE(cluster.node(1).may_stop());
+    EXPECT_EQ(cluster.node(2).core().role().kind, raft::RoleKind::leader);
 }
 
 }  // namespace

@@ -54,6 +54,13 @@ TEST_F(StandingIn, EndsWhenTheOnlyHoldersDiskStallsIfTheWitnessIsHeard) {
     EXPECT_THAT(node.only<WitnessRequest>(three).body.record.holders, IsEmpty());
 }
 
+TEST_F(StandingIn, DoesNotBeginAtALeaderThatStops) {
+    node.begin_to_stop();
+    node.lose(two);
+    pass_heartbeats(2, {three});
+    EXPECT_THAT(node.core().holders(), IsEmpty());
+}
+
 TEST_F(StandingIn, EndsAtAStopEvenIfTheWitnessIsNotHeard) {
     stand_in_for_two();
     node.pass(5 * heartbeat);
