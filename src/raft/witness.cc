@@ -84,8 +84,11 @@ bool asks_witnesses_last(const State& state) {
 std::vector<NodeId> holders_needed_by(const State& state, NodeId candidate, EntryId candidate_last) {
     if (!state.record || candidate_last.term > state.record->term || mutated(Mutant::witness_ignores_holders))
         return {};
-    if (!state.record->holders.empty() || reaches_floor(state, candidate_last)) return state.record->holders;
-    // The vote is denied. The candidate learns that it waits for one of the others, and can say so.
+    const std::vector<NodeId>& holders = state.record->holders;
+    if (reaches_floor(state, candidate_last)) return holders;
+    // The vote is denied. The candidate learns whom it waits for, and can say so. A holder is below the floor
+    // only if it has started from an old copy.
+    if (!holders.empty() && !std::ranges::binary_search(holders, candidate)) return holders;
     std::vector<NodeId> others = voters_of(state.membership());
     std::erase_if(others,
                   [&](NodeId voter) { return voter == candidate || !may_lead(state.membership(), voter); });

@@ -55,6 +55,11 @@ TEST_F(AtWitness, NamesTheOtherMembersToACandidateBelowTheFloor) {
     EXPECT_EQ(vote(two, 3, at(2, 4)), (WitnessVote{{false, false}, {one}}));
 }
 
+TEST_F(AtWitness, NamesTheOtherMembersToAHolderThatHasStartedFromAnOldCopy) {
+    store(at(2, 5), {one});
+    EXPECT_EQ(vote(one, 3, at(2, 4)), (WitnessVote{{false, false}, {two}}));
+}
+
 TEST_F(AtWitness, AcknowledgesOnlyTheRecordThatItHolds) {
     store(at(2, 5), {});
     witness.ask(one, 2, WitnessRequest{{Term{2}, 1, at(2, 5), {one}}});
