@@ -47,6 +47,7 @@ wire::NodeStatus Node::State::status(Instant now) const {
     status.is_stood_in_for = replica.core.is_stood_in_for() ? 1 : 0;
     status.witness_lacks_record = replica.core.record_state() == raft::RecordState::stored ? 0 : 1;
     witnesses.add_report_to(status);
+    followers.add_figures(now, status);
     status.is_learner = std::ranges::binary_search(replica.core.membership().learners, config.self);
     status.commit = raft.commit.value;
     status.applied = replica.applied.index.value;

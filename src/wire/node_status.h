@@ -79,6 +79,8 @@ struct NodeStatus : EndpointStatus {
     // The voting witness has said this in its last greeting.
     std::string witness_version{};
     WitnessReport witness_report{};
+    std::uint64_t slows_writes = 0;
+    std::string slows_writes_for{};
     std::vector<Member> members{};  // Only the status page uses it. It is not sent.
 
     [[nodiscard]] bool is_witness(NodeId member) const { return std::ranges::count(witnesses, member) > 0; }

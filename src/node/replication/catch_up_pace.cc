@@ -24,10 +24,18 @@ void CatchUpPace::update(std::span<const Reader> readers) {
 }
 
 Instant CatchUpPace::next_write() const {
-    const auto is_spent = [](const Account& account) {
-        return account.reader.sets_pace && account.credit <= 0;
-    };
-    return std::ranges::any_of(accounts_, is_spent) ? next_without_credit_ : at_once;
+    return std::ranges::any_of(accounts_, &Account::is_spent) ? next_without_credit_ : at_once;
+}
+
+// Of several such members, one keeps being named, so that the log does not alternate between them.
+void CatchUpPace::note_wait(Instant now) {
+    const NodeId before = awaited(now);
+    for (const Account& account : accounts_) {
+        if (!account.is_spent() || (before && before != account.reader.id)) continue;
+        awaited_ = account.reader.id;
+        awaited_until_ = now + std::chrono::seconds{5};
+        return;
+    }
 }
 
 // Writes that pass without credit leave no debt, or they would cancel what the member earns later.

@@ -35,14 +35,21 @@ class CatchUpPace {
     // Returns when the next write may pass, which may be in the past. An update() may bring that forward.
     [[nodiscard]] Instant next_write() const;
     void note_write(Instant now, std::uint64_t bytes);
+    void note_wait(Instant now);  // A write waits for next_write().
+    // Returns the member for which writes have waited in the last seconds, or none.
+    [[nodiscard]] NodeId awaited(Instant now) const { return now < awaited_until_ ? awaited_ : NodeId{}; }
 
   private:
     struct Account {
         Reader reader;
         std::int64_t credit = 0;  // In bytes. One write may overdraw it.
+
+        [[nodiscard]] bool is_spent() const { return reader.sets_pace && credit <= 0; }
     };
     std::vector<Account> accounts_;
     Instant next_without_credit_ = at_once;
+    NodeId awaited_;
+    Instant awaited_until_ = at_once;
 };
 
 }  // namespace kvbus::node

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 #include <vector>
 
+#include "base/log.h"
 #include "base/mutant.h"
 #include "raft/membership.h"
 
@@ -28,6 +30,21 @@ void Followers::turn(Instant now) {
         }
     }
     pace_.update(readers);
+    log_awaited(now);
+}
+
+void Followers::log_awaited(Instant now) {
+    const NodeId awaited = pace_.awaited(now);
+    if (std::exchange(logged_, awaited) == awaited) return;
+    if (!awaited) return log_info("member " + config_.name + " no longer slows the writes down");
+    log_warn("member " + config_.name + " slows the writes down, so that " + members_.name_of(awaited) +
+             " can catch up. If that lasts, its link or its disk is too slow for the load");
+}
+
+void Followers::add_figures(Instant now, wire::NodeStatus& status) const {
+    const NodeId awaited = pace_.awaited(now);
+    status.slows_writes = awaited ? 1 : 0;
+    if (awaited) status.slows_writes_for = members_.name_of(awaited);
 }
 
 bool Followers::sets_pace(const raft::FollowerStatus& follower) const {

@@ -28,8 +28,10 @@ class Followers {
     void note_promotion_wanted(Instant now, NodeId learner);
 
     [[nodiscard]] CatchUpPace& pace() { return pace_; }
+    void add_figures(Instant now, wire::NodeStatus& status) const;
 
   private:
+    void log_awaited(Instant now);
     [[nodiscard]] bool awaits_vote(NodeId member) const;
     [[nodiscard]] bool sets_pace(const raft::FollowerStatus& follower) const;
 
@@ -38,6 +40,7 @@ class Followers {
     const Members& members_;
 
     CatchUpPace pace_;
+    NodeId logged_;  // The log has said that writes wait for this member.
     std::map<NodeId, Instant> promotions_wanted_until_;
 };
 

@@ -70,7 +70,9 @@ void Writes::dispatch_queued(Instant now) {
         dispatch(now, held.command.view(), std::move(held.write));
     }
     if (queue_.empty()) return backlog_limit_.note_empty(now);
-    if (pace_.next_write() > now) sometimes(Sometimes::writes_wait_for_catch_up);
+    if (pace_.next_write() <= now) return;
+    sometimes(Sometimes::writes_wait_for_catch_up);
+    pace_.note_wait(now);
 }
 
 void Writes::dispatch(Instant now, const machine::Command& command, PendingWrite&& write) {

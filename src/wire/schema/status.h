@@ -241,6 +241,9 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
        gauge("witness_certificate_expiry_timestamp", "The witness's certificate_expiry_timestamp."));
     io("witness_certificate_expires_soon", witness.certificate.expires_soon,
        gauge("witness_certificate_expires_soon", "The witness's certificate_expires_soon."));
+    io("slows_writes", status.slows_writes,
+       gauge("slows_writes", "1 at a leader that slows the writes down, so that a member can catch up."));
+    io("slows_writes_for", text(status.slows_writes_for));
 }
 
 }  // namespace kvbus::wire

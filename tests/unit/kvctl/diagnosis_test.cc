@@ -51,6 +51,12 @@ TEST_F(Doctor, FindsSettingsThatDifferInMoreThanSpelling) {
     EXPECT_THAT(found(), testing::StartsWith("settings-differ: the members differ in history-bytes"));
 }
 
+TEST_F(Doctor, NamesTheMemberForWhichWritesWait) {
+    node(1).slows_writes = 1;
+    node(1).slows_writes_for = "n3";
+    EXPECT_EQ(found(), "catch-up: n1 slows the writes down, so that n3 can catch up\n");
+}
+
 TEST_F(Doctor, FindsAnEvenNumberOfVoters) {
     survey_.push_back({{NodeId{4}, "n4"}, MemberReport{node(3)}});
     node(4).header.node = NodeId{4};
@@ -94,6 +100,19 @@ TEST_F(DoctorBesideWitness, CountsTheReleaseOfTheWitness) {
     EXPECT_EQ(found(), "mixed-versions: the members run different releases: 1 on n1 n2, 2 on n3\n");
     node(2).version = "2";
     EXPECT_EQ(found(), "mixed-versions: the members run different releases: 1 on n1, 2 on n2 n3\n");
+}
+
+TEST_F(DoctorBesideWitness, DoesNotBlameTheWitnessForASplit) {
+    for (const std::size_t id : {1, 2}) {
+        node(id).role = "follower";
+        node(id).header.leader = {};
+        node(id).peers[1].silence_ms = 60'000;
+        node(id).alarms = {{.type = "SPLIT"}};
+    }
+    EXPECT_EQ(found(),
+              "no-leader: no member says that it leads\n"
+              "alarm: n1 has the alarm SPLIT\n"
+              "alarm: n2 has the alarm SPLIT\n");
 }
 
 TEST_F(DoctorBesideWitness, PassesOverAMemberThatHasNoReportOfTheWitness) {

@@ -97,6 +97,24 @@ TEST_F(SlowFourthMember, SetsThePaceAsALearnerThatLagsOnlyOnceItsPromotionIsWant
     EXPECT_LE(write_for(1s, SlowDisk::narrow), 25U);
 }
 
+TEST_F(SlowFourthMember, IsNamedInTheStatusWhileWritesWaitForIt) {
+    const auto status = [&] { return cluster.node(1).status(cluster.now()); };
+    add_learner(true);
+    cluster.disk(4).held = false;
+    cluster.advance(200ms);
+    (void)write_for(1s, SlowDisk::narrow);
+    EXPECT_EQ(status().slows_writes, 0U);
+    ask_for_promotion_in_vain();
+    (void)write_for(1s, SlowDisk::narrow);
+    EXPECT_EQ(status().slows_writes, 1U);
+    EXPECT_EQ(status().slows_writes_for, "n4");
+
+    cluster.disk(4).held = false;
+    cluster.advance(7s);
+    EXPECT_EQ(status().slows_writes, 0U);
+    EXPECT_EQ(status().slows_writes_for, "");
+}
+
 class SlowFourthMemberBesideWitness : public SlowFourthMember {
   protected:
     SlowFourthMemberBesideWitness() : SlowFourthMember(5, 5) {}

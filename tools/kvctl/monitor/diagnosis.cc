@@ -90,6 +90,12 @@ class Diagnosis {
             nodes_, [&](const MemberReport* node) { return hears(node->status, member).value_or(false); });
     }
 
+    [[nodiscard]] bool has_alarm(std::string_view type) const {
+        return std::ranges::any_of(nodes_, [&](const MemberReport* node) {
+            return std::ranges::count(node->status.alarms, type, &Alarm::type) > 0;
+        });
+    }
+
     void check_members() {
         for (const auto& [member, seen] : survey_) {
             if (status_of(member.id) != nullptr) continue;
@@ -112,6 +118,8 @@ class Diagnosis {
     }
 
     void check_witnesses() {
+        // Members ignore a witness of another history, and it may be the only one that knows the true one.
+        if (has_alarm("SPLIT")) return;
         for (const PeerStatus& witness : witnesses_in(survey_)) {
             if (witness.is_silent()) {
                 add("no-answer", "no member hears the witness " + witness.name,
@@ -186,10 +194,9 @@ class Diagnosis {
             up += !witness.is_learner && !witness.is_silent() ? 1 : 0;
         }
         const std::string count = std::to_string(up) + " of " + std::to_string(voters) + " voters run";
-        const bool waits_for_member = std::ranges::any_of(nodes_, [](const MemberReport* node) {
-            return std::ranges::count(node->status.alarms, wire::witness_alarm, &Alarm::type) > 0;
-        });
-        if (informant() == nullptr && waits_for_member && up > voters / 2) {
+        if (informant() == nullptr && has_alarm("SPLIT") && !witnesses_in(survey_).empty()) {
+            add("no-leader", "no member says that it leads", "The alarm SPLIT says why");
+        } else if (informant() == nullptr && has_alarm(wire::witness_alarm) && up > voters / 2) {
             add("no-leader", "no member says that it leads, although " + count,
                 "The members that run may lack writes; the alarm WITNESS names the member that has them");
         } else if (informant() == nullptr) {
@@ -326,6 +333,11 @@ class Diagnosis {
         if (node.loop_busy_permille >= saturated_permille)
             add("saturated", node.name + " is as busy as it can be",
                 "'kvctl client list' shows who asks the most");
+        if (node.slows_writes != 0)
+            add("catch-up",
+                node.name + " slows the writes down, so that " + node.slows_writes_for + " can catch up",
+                "If that lasts, its link or its disk is too slow for the load; stopping it ends the "
+                "slowdown");
         for (const PeerStatus& peer : node.peers) {
             if (peer.lag > healthy_lag_max && !peer.is_silent())
                 add("lag", peer.name + " is " + std::to_string(peer.lag) + " entries behind",
