@@ -93,8 +93,9 @@ bool Progress::heartbeat_answered(std::uint64_t round, Index last) {
     return false;
 }
 
+// Until a probe has succeeded, `match_` may be zero although the follower has nearly the whole log.
 void Progress::send_again() {
-    probe_from(match_ + 1);
+    probe_from(mode_ == Mode::replicate ? match_ + 1 : next_);
 }
 
 void Progress::room_reported(Room room, Index last) {
@@ -104,7 +105,7 @@ void Progress::room_reported(Room room, Index last) {
 
 void Progress::lost() {
     lost_ = true;
-    probe_from(match_ + 1);
+    send_again();
     probe_sent_ = true;  // until it is heard again
 }
 

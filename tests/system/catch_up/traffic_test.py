@@ -11,16 +11,15 @@ STATE_MEGABYTES, MISSED_MEGABYTES = 60, 40
 LINK_MEGABITS = 10  # until the leader's snapshot is complete, so that the follower still reads then
 
 
-class Traffic(OverloadCase):
+class TrafficCase(OverloadCase):
     clients_wait_for_ready = True
 
-    def setUp(self):
-        super().setUp()
-        self.start_cluster("--snapshot-log-bytes=0", names=names_of(3))
+    def write_state(self, members):
+        self.start_cluster("--snapshot-log-bytes=0", names=names_of(members))
         BulkWriter(self, self.leading, count=STATE_MEGABYTES * PUTS_PER_MEGABYTE).wait()
         self.await_roles()
-        self.left_at = revision_of(ask(self, self.follower, "Range", key=b"a"))
-        self.stop(self.follower)
+
+    def write_without_follower(self):
         self.late = self.client(self.follower)
         BulkWriter(self, self.leading, count=MISSED_MEGABYTES * PUTS_PER_MEGABYTE).wait()
         self.goal = revision_of(ask(self, self.leading, "Range", key=b"a"))
@@ -32,6 +31,28 @@ class Traffic(OverloadCase):
         print(f"the follower had missed {MISSED_MEGABYTES} MB, and was sent {megabytes:.1f} MB")
         self.assertGreater(megabytes, MISSED_MEGABYTES, "the count is incomplete")
         self.assertLessEqual(megabytes, 1.2 * MISSED_MEGABYTES)
+
+
+class ToTheFormerLeader(TrafficCase):
+    """The new leader has never had an acknowledgement from that member."""
+
+    def test_beside_a_witness(self):
+        self.write_state(2)
+        self.kill(self.leading)
+        self.leading, self.follower = self.follower, self.leading
+        wait_for(lambda: self.leads(self.leading), self.logs)
+        self.write_without_follower()
+        self.launch(self.follower)
+        self.check_traffic()
+
+
+class ToAFollower(TrafficCase):
+    def setUp(self):
+        super().setUp()
+        self.write_state(3)
+        self.left_at = revision_of(ask(self, self.follower, "Range", key=b"a"))
+        self.stop(self.follower)
+        self.write_without_follower()
 
     def test_from_an_idle_leader(self):
         self.launch(self.follower)

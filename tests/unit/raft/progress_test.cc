@@ -180,6 +180,14 @@ TEST(Progress, ADeadFollowerIsLeftAloneUntilItIsHeard) {
     EXPECT_TRUE(progress.may_send(0, window));
 }
 
+TEST(Progress, AFollowerThatHasAcknowledgedNothingIsNotSentTheWholeLog) {
+    Progress progress(NodeId{2}, Index{900}, Instant{});
+    progress.lost();
+    progress.hear(Instant{});
+    EXPECT_TRUE(progress.may_send(0, window));
+    EXPECT_EQ(progress.next(), Index{900});
+}
+
 TEST(Progress, OnlyNewsEndsTheWaitForASnapshot) {
     Progress progress = replicating(3, 6);
     progress.heartbeat_sent(1);
