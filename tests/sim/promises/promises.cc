@@ -69,8 +69,12 @@ std::uint64_t slow_down(Cluster& cluster, Random& dice) {
     const Plan& plan = cluster.plan();
     const bool slows_links = takes_large_values(plan) && dice.chance(0.5);
     const NodeId leader = cluster.leader();
-    for (const NodeId member : voters_with_data(cluster)) {
-        if (member == leader) continue;
+    // Half of the members stay fast, so that they could commit with the witness's help.
+    std::vector<NodeId> slow = voters_with_data(cluster);
+    const std::size_t half = slow.size() / 2;
+    std::erase(slow, leader);
+    slow.resize(slow.size() + 1 - half);
+    for (const NodeId member : slow) {
         if (slows_links) {
             cluster.network().limit(leader, member, slow_link_bytes_per_second);
             cluster.network().limit(member, leader, slow_link_bytes_per_second);
