@@ -50,19 +50,23 @@ Error cannot_join(const Config& config, const Error& why) {
     return {why.code, "--join " + joined_by(config.join, ",") + ": " + why.message};
 }
 
-std::unique_ptr<Client> client_of(const Config& config, Duration wait) {
+std::unique_ptr<Client> client_of(const Config& config, Duration wait, const std::vector<std::string>& urls) {
     const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(std::min<Duration>(wait, patience));
     if (config.form == MemberForm::kvd)
         return std::make_unique<Client>(
-            ClientOptions{.endpoints = config.join, .timeout = timeout, .keys = config.key_file});
-    if (config.form == MemberForm::kvbus_etcd) return peer_port_client(config, config.join, timeout);
+            ClientOptions{.endpoints = urls, .timeout = timeout, .keys = config.key_file});
+    if (config.form == MemberForm::kvbus_etcd) return peer_port_client(config, urls, timeout);
     ClientOptions options{.endpoints = {}, .timeout = timeout, .stay_on_endpoints = true};
-    for (const std::string& peer_url : config.join) {
+    for (const std::string& peer_url : urls) {
         const bus::TunnelRoute route{*config.sockets, wire::joiner_socket, *wire::tcp_url_of(peer_url)};
         route.request();
         options.endpoints.push_back(route.url());
     }
     return std::make_unique<Client>(options);
+}
+
+std::unique_ptr<Client> client_of(const Config& config, Duration wait) {
+    return client_of(config, wait, config.join);
 }
 
 Error other_cluster(const Config& config) {
@@ -136,14 +140,31 @@ bool is_new_id(const MemberList& list, NodeId id) {
     return member == list.members.end() || wire::is_announced(*member);
 }
 
+// The member that has answered may lag by any time, or be cut off, and its peer port then refuses this node.
+// Returns whether another member has a place for this node; `client` then asks that member alone.
+template <class HasPlace>
+bool turn_to_informed_member(const Config& config, std::unique_ptr<Client>& client, HasPlace has_place) {
+    for (const std::string& url : config.join) {
+        std::unique_ptr<Client> other = client_of(config, one_try(config), {url});
+        if (const auto members = client::roster(*other); !members.ok() || !has_place(*members)) continue;
+        client = std::move(other);
+        return true;
+    }
+    return false;
+}
+
 // Under kvbus-etcd a node cannot add itself. The member that answers may learn of the announcement late.
-Result<client::Roster> await_announcement(const Config& config, Client& client) {
+Result<client::Roster> await_announcement(const Config& config, std::unique_ptr<Client>& client) {
+    const auto has_place = [&](const client::Roster& members) {
+        return announced_id(config, members) || former_id(config, members);
+    };
     for (Instant end = never; monotonic_now() < end;) {
-        auto members = client::roster(client);
-        if (!members.ok() || announced_id(config, *members) || former_id(config, *members)) return members;
+        auto members = client::roster(*client);
+        if (!members.ok() || has_place(*members)) return members;
         end = std::min(end, monotonic_now() + std::max<Duration>(3s, config.election_timeout));
         std::this_thread::sleep_for(pause_between_tries);
     }
+    if (turn_to_informed_member(config, client, has_place)) return client::roster(*client);
     return Error{
         Code::member_not_found,
         "no new member is announced at this member's peer URL; run 'etcdctl member add' with the URL of "
@@ -154,9 +175,9 @@ Result<client::Roster> await_announcement(const Config& config, Client& client) 
 
 Result<wire::Identity> newcomer(const Config& config) {
     log_info("member " + config.name + " asks " + joined_by(config.join, ",") + " to join");
-    const std::unique_ptr<Client> owned = client_of(config, first_answer(config));
+    std::unique_ptr<Client> owned = client_of(config, first_answer(config));
+    auto members = follows_etcd(config.form) ? await_announcement(config, owned) : client::roster(*owned);
     Client& client = *owned;
-    auto members = follows_etcd(config.form) ? await_announcement(config, client) : client::roster(client);
     // A node that is behind may know neither of an announcement nor that its id was taken. So it catches up
     // for a read, and the answer to a change is the leader's.
     if (!follows_etcd(config.form) && members.ok() && members->header.leader &&
@@ -172,8 +193,11 @@ Result<wire::Identity> newcomer(const Config& config) {
 }
 
 Result<Joined> join(const Config& config, const wire::Identity& identity) {
-    const std::unique_ptr<Client> owned = client_of(config, one_try(config));
-    Client& client = *owned;
+    std::unique_ptr<Client> client = client_of(config, one_try(config));
+    const auto has_place = [&](const client::Roster& members) {
+        return members.header.cluster == identity.cluster &&
+               std::ranges::count(members.members, identity.node, &Member::id) > 0;
+    };
     MemberChange add{.kind = config.is_witness ? MemberChangeKind::add_witness : MemberChangeKind::add,
                      .member = identity.node,
                      .name = config.name,
@@ -181,8 +205,11 @@ Result<Joined> join(const Config& config, const wire::Identity& identity) {
                      .reads_level = machine::level_newest.value};
     const Instant begun = monotonic_now();
     for (bool is_new = false;;) {
-        auto members = client::roster(client);
+        auto members = client::roster(*client);
         if (members.ok() && members->header.cluster != identity.cluster) return other_cluster(config);
+        if (follows_etcd(config.form) && members.ok() && !has_place(*members) &&
+            turn_to_informed_member(config, client, has_place))
+            members = client::roster(*client);
         // After a restore, the cluster needs its witness before it reaches the level that admits a new one.
         if (members.ok() && config.is_witness && members->is_witness(identity.node) &&
             votes(*members, identity.node) && !is_new)
@@ -190,7 +217,7 @@ Result<Joined> join(const Config& config, const wire::Identity& identity) {
         if (members.ok()) {
             is_new = is_new || is_new_id(*members, identity.node);
             add.peer_url = address_in(config, *members, identity.node);
-            members = client::change_roster(client, add);
+            members = client::change_roster(*client, add);
         }
         if (members.ok() && votes(*members, identity.node) && !config.is_witness) return id_is_taken(config);
         if (members.ok()) {
