@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "raft/membership.h"
 #include "scenario/violation.h"
 #include "sim/world.h"
 #include "wire/peer_frames.h"
@@ -38,12 +39,14 @@ std::optional<raft::Entry> entry_named_in(const std::string& frame, const Cluste
     return entries[commit.value - 1];
 }
 
-// The rule: a node that has applied another entry at that index raises SPLIT in the turn that reads the
-// frame.
-void receive(Cluster& cluster, NodeId to, const std::string& frame, const std::optional<raft::Entry>& named) {
+// The rule: a node that has applied another entry at that index raises SPLIT in the turn that reads a frame
+// of a member. A node that was removed must not be able to halt the cluster.
+void receive(Cluster& cluster, NodeId from, NodeId to, const std::string& frame,
+             const std::optional<raft::Entry>& named) {
     Replica& receiver = cluster.replica(to);
-    const bool must_know = named && named->id.index <= cluster.checker().applied_by(to) &&
-                           *named != cluster.checker().committed().entries()[named->id.index.value - 1];
+    const bool must_know = named && receiver.is_up() && named->id.index <= cluster.checker().applied_by(to) &&
+                           *named != cluster.checker().committed().entries()[named->id.index.value - 1] &&
+                           raft::is_member(receiver.node()->core().applied_membership(), from);
     receiver.peer_frame(frame);
     if (must_know && receiver.take_turn() && !receiver.has_split_alarm())
         throw scenario::Violation(std::to_string(to.value) + " has met another history, and raises no alarm");
@@ -102,9 +105,9 @@ void OldCopies::connect(Cluster& senders, Cluster& receivers) {
             !has_own_history(senders, receivers, from) || !has_own_history(receivers, senders, to))
             return;
         // The receiver answers in its turn, and the sender is in the middle of its own.
-        receivers.agenda().after({}, [&receivers, to, frame, named = entry_named_in(frame, senders),
+        receivers.agenda().after({}, [&receivers, from, to, frame, named = entry_named_in(frame, senders),
                                       life = receivers.replica(to).lives()] {
-            if (receivers.replica(to).lives() == life) receive(receivers, to, frame, named);
+            if (receivers.replica(to).lives() == life) receive(receivers, from, to, frame, named);
         });
     });
 }
