@@ -205,10 +205,11 @@ std::optional<Index> Core::log_needed_after(Index absent_min) const {
 }
 
 bool Core::has_follower_behind() const {
-    return state_->leadership && std::ranges::any_of(state_->leadership->followers, [](const Progress& each) {
+    return state_->leadership &&
+           std::ranges::any_of(state_->leadership->followers, [&](const Progress& each) {
                const Health health = each.health();
                return health == Health::returning || health == Health::catching_up ||
-                      health == Health::lagging;
+                      health == Health::lagging || waits_for_link(*state_, each);
            });
 }
 
@@ -330,7 +331,8 @@ Status Core::status() const {
              .room = progress.room(),
              .has_latest_record = counts_while_blank || (is_witness && witness->is_acknowledged),
              .health = progress.health(),
-             .delivered_bytes = progress.activity.delivered_bytes});
+             .delivered_bytes = progress.activity.delivered_bytes,
+             .waits_for_link = waits_for_link(state, progress)});
     }
     return status;
 }

@@ -69,6 +69,7 @@ struct FollowerStatus {
     Health health = Health::unknown;  // A witness is either current or has failed.
     // Counts the entries and parts of snapshots that it has got in this term.
     std::uint64_t delivered_bytes = 0;
+    bool waits_for_link = false;  // It lacks committed entries because its link is full.
 };
 
 // What a leader knows of the record at the voting witness.
@@ -180,7 +181,8 @@ class Core {
     // The log on disk should go on from this entry, for the followers that advance through it, and for
     // absent ones that have at least the entry `absent_min`.
     [[nodiscard]] std::optional<Index> log_needed_after(Index absent_min) const;
-    [[nodiscard]] bool has_follower_behind() const;  // whose health is returning, catching_up or lagging
+    // Whether a follower waits for its link, or its health is returning, catching_up or lagging.
+    [[nodiscard]] bool has_follower_behind() const;
 
     // A leader passes it on in its records. At each take() it must have the committed_membership().
     void brief_witnesses(WitnessBrief brief);

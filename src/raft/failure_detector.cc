@@ -31,14 +31,35 @@ Duration silence_max(const State& state, const Progress& follower) {
     return idle_silence_max(state) + std::min(bytes * link_time_per_byte, state.config.election_timeout_max);
 }
 
-// A member that needs longer than this for one sync, or for one round, delays clients as much as an election.
-Duration delay_max(const State& state) {
-    if (mutated(Mutant::slow_disk_counts_as_failed)) return idle_silence_max(state);
+// A member that needs longer than this for one round delays clients as much as an election.
+Duration round_max(const State& state) {
     return state.config.election_timeout_min + state.election.round_trip;
 }
 
+// An entry may wait for several syncs: the one in progress, those that publish a snapshot, and its own.
+Duration stall_max(const State& state) {
+    if (mutated(Mutant::slow_disk_counts_as_failed)) return idle_silence_max(state);
+    return state.config.election_timeout_max + state.election.round_trip;
+}
+
 bool has_stalled(const State& state, const StallTimer& timer) {
-    return timer.since() != never && time_since(state, timer.since()) >= delay_max(state);
+    return timer.since() != never && time_since(state, timer.since()) >= stall_max(state);
+}
+
+// Heartbeats wait behind entries on the link, but not behind those on their way to the follower's disk. The
+// measured round trip is no excuse, because it grows with that queue.
+bool is_link_full(const State& state, const Progress& follower) {
+    return follower.acknowledged_round < follower.activity.timed_round &&
+           time_since(state, follower.activity.timed_since) >=
+               heartbeats_of_silence * state.config.heartbeat_interval;
+}
+
+void time_heartbeats(const State& state, Progress& follower) {
+    Activity& activity = follower.activity;
+    if (is_link_full(state, follower)) activity.link_full = state.now;
+    if (follower.acknowledged_round < activity.timed_round) return;
+    activity.timed_round = follower.sent_round;
+    activity.timed_since = state.now;
 }
 
 }  // namespace
@@ -100,18 +121,29 @@ void update_health(State& state) {
             follower.is_lost() || silence_of(state, follower) >= silence_max(state, follower);
         Activity& activity = follower.activity;
         if (!leadership.witnesses.empty() && is_witness(state.membership(), follower.id())) {
-            activity.tracker.update({.now = state.now, .has_failed = is_silent}, delay_max(state));
+            activity.tracker.update({.now = state.now, .has_failed = is_silent}, round_max(state));
             continue;
         }
         // A silent member gets the whole time for its next sync once it answers again.
         activity.stall.update(state.now, follower.match() < last && !is_silent);
+        time_heartbeats(state, follower);
+        // The first entry of a term waits for several syncs too: those of the term and of the vote.
+        const bool is_first_round = follower.health() == Health::unknown;
         activity.tracker.update({.now = state.now,
                                  .match = follower.match(),
                                  .committed = committed,
                                  .has_failed = is_silent || activity.is_stalled,
                                  .needs_snapshot = follower.mode() == Mode::snapshot},
-                                delay_max(state));
+                                is_first_round ? stall_max(state) : round_max(state));
     }
+}
+
+// While the next heartbeat is timed, fast writers could get far ahead. So a full window counts for longer.
+bool waits_for_link(const State& state, const Progress& follower) {
+    if (mutated(Mutant::full_link_sets_no_pace) || follower.health() == Health::failed) return false;
+    if (is_link_full(state, follower)) return follower.match() < state.commit;
+    return follower.next() <= state.commit &&
+           state.now < follower.activity.link_full + state.config.election_timeout_max;
 }
 
 bool answers_promptly(const State& state, const Progress& follower) {

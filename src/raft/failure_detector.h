@@ -23,6 +23,8 @@ void note_absent_voters(State& state, NodeId lost_leader);
 // Call it once after each round of inputs.
 void update_health(State& state);
 
+// Whether the follower lacks committed entries because its link is full.
+[[nodiscard]] bool waits_for_link(const State& state, const Progress& follower);
 // Whether the follower has answered as recently as a member with a good link always has.
 [[nodiscard]] bool answers_promptly(const State& state, const Progress& follower);
 [[nodiscard]] Duration silence_of(const State& state, const Progress& follower);

@@ -39,6 +39,10 @@ struct Activity {
     // Other large frames are on the link, in either direction, until this round of heartbeats is answered.
     std::uint64_t other_bytes = 0;
     std::uint64_t other_bytes_round = 0;
+    // One round of heartbeats at a time is timed, until it is answered.
+    std::uint64_t timed_round = 0;
+    Instant timed_since{};
+    Instant link_full = Instant::min();  // A heartbeat was last seen overdue then.
     HealthTracker tracker{};
 };
 

@@ -1,8 +1,8 @@
 // What a leader does about followers that are behind (raft/health.h). Owned by the loop thread.
 //
-// A follower sets the writers' pace (catch_up_pace.h) while it catches up after a failure or a join, while a
-// witness stands in for it, and while it waits for its vote. A voter that is merely slower than a quorum of
-// the others sets no pace: one slow disk must not slow the cluster down.
+// A follower sets the writers' pace (catch_up_pace.h) while it catches up after a failure or a join, while
+// its link is full, while a witness stands in for it, and while it waits for its vote. A voter whose disk is
+// slower than a quorum of the others sets no pace: one slow disk must not slow the cluster down.
 #pragma once
 
 #include <map>

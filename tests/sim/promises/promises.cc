@@ -204,6 +204,11 @@ void audit_catch_up_in_flood(Cluster& cluster) {
     flood_until(cluster.agenda().now() + catch_up_max, has_caught_up);
     if (!has_caught_up())
         throw Violation("node " + std::to_string(late.value) + " does not catch up in a flood");
+    flood_until(cluster.agenda().now() + catch_up_max, [] { return false; });
+    const Index committed{cluster.checker().committed_count()};
+    flood_until(cluster.agenda().now() + elections(cluster.plan(), 4), [] { return false; });
+    if (cluster.replica(late).disk().image().durable().last() < committed)
+        throw Violation("node " + std::to_string(late.value) + " falls behind again in a flood");
     cluster.network().heal();
     cluster.run_until(cluster.agenda().now() + microseconds{cluster.plan().request_timeout_us});
     prove_agreement(cluster);

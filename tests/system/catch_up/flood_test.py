@@ -1,9 +1,10 @@
 """A member that is behind catches up, although a flood would use the leader's whole link for ever."""
+from catch_up.fixture import revision_at
 from conditions.forms import answer, wait_until_ready
 from harness.bulk_writer import BulkWriter
 from harness.cluster import wait_for
 from overload.fixture import OverloadCase, names_of
-from overload.resources import limit_links
+from overload.resources import limit_link_to, limit_links
 from witness.fixture import assert_has_keys, is_released
 
 LINK_MEGABITS = 80
@@ -30,6 +31,16 @@ class EndlessFlood(OverloadCase):
         wait_until_ready(self, "m4")
         self.await_puts(flood, BACKLOG_PUTS)
         assert_has_keys(self, "m4", flood.stop())
+
+    def test_a_member_that_never_failed_keeps_up_behind_a_narrow_link(self):
+        self.start_cluster(names=names_of(3))
+        limit_link_to(self, self.follower, LINK_MEGABITS)
+        flood = BulkWriter(self, self.leading, keys=BACKLOG_PUTS, rate=2 * LINK_MEGABITS * 1e6 / 8 / 100_000)
+        follower, leader = self.client(self.follower), self.client(self.leading)
+        for _ in range(3):
+            self.await_puts(flood, 5 * BACKLOG_PUTS)
+            wait_for(lambda: revision_at(follower) + 2 * BACKLOG_PUTS > revision_at(leader), lambda: f"the follower to keep up{self.logs()}")
+        flood.stop()
 
     def test_a_member_returns_beside_a_witness(self):
         self.start_cluster(names=names_of(2))

@@ -8,11 +8,21 @@ from harness.cluster import BUILD, Cluster
 
 def limit_links(case, megabits):
     """What each member sends to the others. Clients are not affected."""
+    peer_ports = {case.ports[each] + 1 for each in case.links.groups}
+    limit_packets(case, megabits, [[f"ct mark {group} tcp dport {peer_ports}", f"tcp sport {case.ports[name] + 1}"]
+                                   for name, group in case.links.groups.items()])
+
+
+def limit_link_to(case, name, megabits):
+    """What the other members send to this one."""
+    limit_packets(case, megabits, [[f"tcp dport {case.ports[name] + 1}"]])
+
+
+def limit_packets(case, megabits, links):
+    """Each link is a list of nftables matches, whose packets share the rate."""
     rules, commands = [], ["qdisc add dev lo root handle 1: htb"]
-    for number, (name, group) in enumerate(case.links.groups.items(), 1):
-        peer_ports = {case.ports[each] + 1 for each in case.links.groups}
-        rules += [f"ct mark {group} tcp dport {peer_ports} meta priority set 1:{number}",
-                  f"tcp sport {case.ports[name] + 1} meta priority set 1:{number}"]
+    for number, matches in enumerate(links, 1):
+        rules += [f"{match} meta priority set 1:{number}" for match in matches]
         commands += [f"class add dev lo parent 1: classid 1:{number} htb rate {megabits}mbit quantum 9000",
                      f"qdisc add dev lo parent 1:{number} bfifo limit {megabits * 10_000}"]
     case.addCleanup(case.sh, "tc qdisc delete dev lo root; nft delete table inet bandwidth")

@@ -133,7 +133,7 @@ TEST_F(StoppingBesideWitness, ALeaderWaitsTenSecondsForAMemberThatCatchesUp) {
 TEST_F(StoppingBesideWitness, ALeaderDoesNotWaitForAMemberWhoseDiskHasStalled) {
     cluster.disk(2).held = true;
     write_entries(100);
-    cluster.advance(600ms);
+    cluster.advance(1100ms);
     begin_to_stop(1);
     EXPECT_LE(wait_for_stop(1), 10ms);
 }

@@ -1,5 +1,5 @@
 // When a leader takes a follower for failed. By default that takes four heartbeat intervals of silence, or
-// ten in which its log stands still.
+// twenty in which its log stands still.
 #include <limits>
 
 #include <gmock/gmock.h>
@@ -39,7 +39,7 @@ TEST_F(FailureDetector, TheRoundTripExtendsTheSilenceAllowed) {
 TEST_F(FailureDetector, TheRoundTripExtendsTheTimeForASync) {
     node.set_round_trip(3 * heartbeat);
     write({two});
-    expect_failure_after(13, {two, three});
+    expect_failure_after(23, {two, three});
 }
 
 TEST_F(FailureDetector, AllFollowersShareTheLeadersLink) {
@@ -65,19 +65,19 @@ TEST_F(FailureDetector, AnyAmountOfOtherTrafficExcusesALongElectionTimeout) {
 TEST_F(FailureDetector, TheTimeForASyncBeginsWhenTheEntryHasArrived) {
     write({two});
     pass_heartbeats(8, {two, three});
-    expect_failure_after(11, {two, three}, Index{3});
+    expect_failure_after(21, {two, three}, Index{3});
 }
 
 TEST_F(FailureDetector, AMemberThatWasSilentGetsTheWholeTimeForASync) {
     write({two});
     pass_heartbeats(20, {two});
-    expect_failure_after(11, {two, three});
+    expect_failure_after(21, {two, three});
 }
 
 TEST_F(FailureDetector, AStalledMemberStaysFailedUntilItAdvances) {
     write({two});
     write({two});
-    expect_failure_after(10, {two, three});
+    expect_failure_after(20, {two, three});
     pass_heartbeats(5, {two});
     pass_heartbeats(1, {two, three});
     EXPECT_EQ(health(three), Health::failed);
@@ -91,7 +91,7 @@ TEST_F(FailureDetector, ARepeatedAcknowledgementIsNoProgress) {
     write({two});
     pass_heartbeats(8, {two, three});
     node.acknowledge(three, 2);
-    expect_failure_after(2, {two, three});
+    expect_failure_after(12, {two, three});
 }
 
 TEST_F(FailureDetector, AMemberThatAdvancesSlowlyLags) {
@@ -117,6 +117,50 @@ TEST_F(FailureDetector, AMemberThatFetchesASnapshotCatchesUp) {
         node.snapshot_part_sent(three);
     }
     EXPECT_EQ(health(three), Health::catching_up);
+}
+
+class FullLink : public FailureDetector {
+  protected:
+    bool three_waits() { return node.status().followers.at(1).waits_for_link; }
+};
+
+TEST_F(FullLink, HoldsAMemberBackWhileAHeartbeatIsOverdue) {
+    node.set_round_trip(8 * heartbeat);  // Greetings wait behind the entries too.
+    write({two}, 100'000);
+    pass_heartbeats(3, {two});
+    EXPECT_FALSE(three_waits());
+    pass_heartbeats(2, {two});
+    EXPECT_TRUE(three_waits());
+    EXPECT_TRUE(node.core().has_follower_behind());
+    EXPECT_EQ(health(three), Health::current);
+    pass_heartbeats(1, {two, three}, Index{3});
+    EXPECT_FALSE(three_waits());
+}
+
+TEST_F(FullLink, HoldsNoMemberBackThatTheQuorumWaitsFor) {
+    write({}, 100'000);
+    pass_heartbeats(6, {two});
+    EXPECT_FALSE(three_waits());
+}
+
+TEST_F(FullLink, HoldsNoMemberBackThatHasFailed) {
+    write({two});
+    pass_heartbeats(6, {two});
+    EXPECT_FALSE(three_waits());
+}
+
+TEST_F(FullLink, IsRememberedForAMemberWhoseWindowIsFull) {
+    for (int entry = 0; entry < 10; ++entry)
+        write({two}, 1'000'000);
+    pass_heartbeats(2, {two, three});
+    EXPECT_FALSE(three_waits());  // Its disk may be slow.
+    pass_heartbeats(5, {two});
+    pass_heartbeats(2, {two, three});
+    EXPECT_TRUE(three_waits());
+    node.acknowledge(three, 3);
+    pass_heartbeats(timeout_max / heartbeat - 1, {two, three});
+    EXPECT_FALSE(three_waits());
+    EXPECT_NE(health(three), Health::failed);
 }
 
 TEST(FailureDetectorWhileProbing, EachStepBackIsProgress) {
@@ -177,7 +221,7 @@ TEST_F(ElectedByWitness, TheFirstRoundOfAVoterBeginsWithItsLateVote) {
     win();
     pass_heartbeats(8, {two, three});
     node.ask(two, 2, VoteReply{false, true});
-    pass_heartbeats(9, {two, three});
+    pass_heartbeats(19, {two, three});
     EXPECT_EQ(health(two), Health::unknown);
     EXPECT_THAT(node.core().holders(), IsEmpty());
     pass_heartbeats(1, {two, three});
@@ -191,7 +235,7 @@ TEST_F(ElectedByWitness, APreVoteOrAVoteOfAnEarlierTermIsNoLateVote) {
     pass_heartbeats(8, {two, three});
     node.ask(two, 2, VoteReply{true, false});
     node.ask(two, 1, VoteReply{false, true});
-    pass_heartbeats(2, {two, three});
+    pass_heartbeats(12, {two, three});
     EXPECT_EQ(health(two), Health::failed);
 }
 
@@ -200,7 +244,7 @@ TEST_F(ElectedByWitness, AVoteAfterTheFirstRoundExcusesNothing) {
     write({});
     pass_heartbeats(8, {two, three});
     node.ask(two, 2, VoteReply{false, true});
-    pass_heartbeats(2, {two, three});
+    pass_heartbeats(12, {two, three});
     EXPECT_EQ(health(two), Health::failed);
 }
 

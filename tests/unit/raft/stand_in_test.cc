@@ -48,7 +48,7 @@ TEST_F(StandingIn, IsToldOnlyToTheMemberConcerned) {
 TEST_F(StandingIn, EndsWhenTheOnlyHoldersDiskStallsIfTheWitnessIsHeard) {
     stand_in_for_two();
     ASSERT_TRUE(node.propose("a").ok());
-    node.pass(2 * timeout_min);
+    node.pass(timeout_max + heartbeat);
     EXPECT_THAT(node.sent<WitnessRequest>(), IsEmpty());
     node.receive(three, 2, HeartbeatReply{1});
     EXPECT_THAT(node.only<WitnessRequest>(three).body.record.holders, IsEmpty());

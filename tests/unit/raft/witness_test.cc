@@ -148,7 +148,7 @@ TEST_F(BesideWitness, TheWitnessStandsInForAStalledDiskUntilThatHasCaughtUp) {
     lead();
     ASSERT_TRUE(node.propose("a").ok());
     node.persist();
-    EXPECT_THAT(pass_heartbeats(timeout_min / heartbeat, {two, three}), IsEmpty());
+    EXPECT_THAT(pass_heartbeats(timeout_max / heartbeat, {two, three}), IsEmpty());
     const std::vector<WitnessRecord> records = pass_heartbeats(2, {two, three});
     ASSERT_FALSE(records.empty());
     EXPECT_EQ(node.commit(), 2U);
@@ -169,7 +169,7 @@ TEST_F(BesideWitness, AMemberThatAnswersAndAdvancesSetsThePace) {
         ASSERT_TRUE(node.propose("a").ok());
     node.persist();
     for (std::uint64_t match = 3; match <= 7; ++match) {
-        EXPECT_THAT(pass_heartbeats(9, {two, three}), IsEmpty());
+        EXPECT_THAT(pass_heartbeats(19, {two, three}), IsEmpty());
         node.ask(two, node.term(), accepted(match));
         EXPECT_EQ(node.commit(), match);
     }
@@ -196,7 +196,7 @@ TEST_F(BesideWitness, TheWitnessStandsInForTheLeadersStalledDisk) {
     lead();
     ASSERT_TRUE(node.propose("a").ok());
     node.receive(two, node.term(), accepted(3));
-    for (Duration waited = heartbeat; waited < timeout_min; waited += heartbeat) {
+    for (Duration waited = heartbeat; waited < timeout_max; waited += heartbeat) {
         node.pass(heartbeat);
         const std::uint64_t round = node.sent<Heartbeat>(three).back().body.round;
         for (const NodeId peer : {two, three})
@@ -211,7 +211,7 @@ TEST_F(BesideWitness, TheWitnessStandsInForTheLeadersStalledDisk) {
 TEST_F(BesideWitness, ALeadersDiskThatIsAlwaysBusyHasNotStalled) {
     lead();
     ASSERT_TRUE(node.propose("a").ok());
-    for (std::uint64_t last = 4; last < 4 + 3 * timeout_min / heartbeat; ++last) {
+    for (std::uint64_t last = 4; last < 4 + 3 * timeout_max / heartbeat; ++last) {
         ASSERT_TRUE(node.propose("a").ok());
         node.persist_one();
         node.receive(two, node.term(), accepted(last));
