@@ -63,7 +63,9 @@ void PreferredLeader::turn(Instant now) {
         }
     }
     last_at_check_ = status.last;
-    if (!best || !replica_.core.hand_over(now, best).ok()) return;
+    // Beside a stand-in, the election's entries would keep members that have stopped from starting on their
+    // own.
+    if (!best || !replica_.core.holders().empty() || !replica_.core.hand_over(now, best).ok()) return;
     chosen_ = best;
     log_info("member " + config_.name + " hands over its leadership to " + members_.name_of(best) +
              ", which has a higher leader-priority");

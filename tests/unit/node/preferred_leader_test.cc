@@ -87,6 +87,22 @@ TEST_F(Preference, ALeaderThatWasChosenStays) {
     EXPECT_EQ(role().leader, NodeId{2});
 }
 
+TEST(PreferenceBesideWitness, WaitsForTheEndOfAStandIn) {
+    Cluster cluster{5, Config{.preference_wait = seconds{3}}, 5};
+    cluster.elect(1);
+    cluster.config().leader_priority = 1;
+    cluster.restart(2);
+    cluster.advance(seconds{1});
+    cluster.cut(3);
+    cluster.cut(4);
+    cluster.advance(seconds{6});
+    ASSERT_FALSE(cluster.node(1).core().holders().empty());
+    EXPECT_EQ(cluster.node(2).core().role().leader, NodeId{1});
+    cluster.heal();
+    cluster.advance(seconds{6});
+    EXPECT_EQ(cluster.node(1).core().role().leader, NodeId{2});
+}
+
 TEST(LeadershipTransfer, TwoRequestsAtOnceCauseAtMostTwoElections) {
     for (int choice = 0; choice < 27; ++choice) {
         const int first = 1 + choice % 3, second = 1 + choice / 3 % 3, other_target = 1 + choice / 9;
