@@ -62,9 +62,11 @@ void Snapshots::take(Instant now) {
     Index wanted;
     for (const Backup& backup : backups_)
         wanted = std::max(wanted, backup.at_least);
+    const std::optional<Index> log_needed_after =
+        replica_.leads() ? replica_.core.log_needed_after(taker_.cheap_log_start()) : std::nullopt;
     taker_.turn(now, replica_.applied, replica_.core.applied_membership(),
                 {wanted, holder_.is_fetched(now), holder_.is_backed_up(now), config_.memory.snapshot_queue,
-                 replica_.core.log_needed_after(taker_.cheap_log_start()), config_.disk_free_bytes_min},
+                 log_needed_after, config_.disk_free_bytes_min},
                 replica_.machine, disk_);
     if (taker_.lacked_bytes() == 0 || !wanted) return;
     refuse_backups({Code::no_space, "member " + config_.name +

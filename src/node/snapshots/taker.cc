@@ -68,16 +68,17 @@ Index SnapshotTaker::cheap_log_start() const {
 // So each voter takes its first one early, by another share of the interval; the distances then stay.
 std::uint64_t SnapshotTaker::head_start(const raft::Membership& membership, std::uint64_t interval) const {
     if (!in_step_with_) return 0;
-    const auto& voters = membership.voters;
-    const auto rank = [&](NodeId node) {  // A node that is no voter counts as the first.
-        return static_cast<std::size_t>(
-            std::count_if(voters.begin(), std::ranges::find(voters, node),
-                          [&](NodeId voter) { return !raft::is_witness(membership, voter); }));
-    };
-    const std::size_t disks = rank(NodeId{});
+    std::size_t disks = 0;
+    std::size_t own_rank = 0;  // A node that is no voter counts as the first.
+    std::size_t other_rank = 0;
+    for (const NodeId voter : membership.voters) {
+        if (voter == self_) own_rank = disks;
+        if (voter == *in_step_with_) other_rank = disks;
+        if (membership.witnesses.empty() || !raft::is_witness(membership, voter)) ++disks;
+    }
     // If each commit needs all of these disks, snapshots in turn would slow the writes for twice as long.
-    if (disks <= voters.size() / 2 + 1) return 0;
-    return interval / disks * ((disks + rank(self_) - rank(*in_step_with_)) % disks);
+    if (disks <= membership.voters.size() / 2 + 1) return 0;
+    return interval / disks * ((disks + own_rank - other_rank) % disks);
 }
 
 bool SnapshotTaker::is_due(const Demand& demand, Index applied, const raft::Membership& membership,
