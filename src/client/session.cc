@@ -268,7 +268,7 @@ Session::Patience Session::patience_of(Instant now, EndpointId endpoint, const C
     }
     // Another try of a very long request would only add to what is slow.
     const auto shares =
-        static_cast<Duration::rep>(1 + call.operation.bytes() / wire::limits::batch_bytes_max);
+        static_cast<Duration::rep>(1 + call.operation.bytes() / wire::limits::write_bytes_per_wait);
     const Duration try_timeout =
         std::max(direct_timeout_.value(), call.operation.is_direct() ? Duration{} : quorum_timeout_.value());
     const Duration longest = shares * try_timeout + (is_watch ? options_.watch_wait : Duration{});

@@ -195,6 +195,10 @@ void Core::link_is_busy(NodeId id, std::uint64_t bytes) {
     if (Progress* progress = follower(*state_, id)) note_other_traffic(*state_, *progress, bytes);
 }
 
+void Core::frame_announced(Instant now, NodeId id, std::uint64_t bytes) {
+    if (Progress* progress = follower(*state_, id)) note_announced_frame(*state_, *progress, now, bytes);
+}
+
 void Core::snapshot_part_sent(Instant now, NodeId id, std::uint64_t bytes) {
     state_->advance(now);
     if (Progress* progress = follower(*state_, id)) note_advance(*state_, *progress, bytes);

@@ -173,9 +173,10 @@ class Core {
     // For a heartbeat interval, a leader sends all news to this follower at once (raft/pacing.h).
     void suspend_pacing(Instant now, NodeId follower);
 
-    // A large frame that is no Raft message is on its way to or from this follower, and delays its
-    // heartbeats.
+    // A large frame that is no Raft message is on its way to this follower, and delays its heartbeats.
     void link_is_busy(NodeId follower, std::uint64_t bytes);
+    // Such a frame is on its way from this follower, and delays its replies.
+    void frame_announced(Instant now, NodeId follower, std::uint64_t bytes);
     // A follower has asked for a part of the snapshot, which is progress although its log stands still.
     void snapshot_part_sent(Instant now, NodeId follower, std::uint64_t bytes);
     // The log on disk should go on from this entry, for the followers that advance through it, and for

@@ -22,13 +22,27 @@ Duration idle_silence_max(const State& state) {
     return heartbeats_of_silence * state.config.heartbeat_interval + state.election.round_trip;
 }
 
-// Beyond the long election timeout, the follower itself takes the link for dead.
-Duration silence_max(const State& state, const Progress& follower) {
+std::uint64_t bytes_on_link(const Progress& follower) {
+    return follower.unacknowledged_bytes() + follower.activity.other_bytes;
+}
+
+// A follower may get less than its share of the leader's link, so the bytes for the others count too.
+Duration time_on_link(const State& state, const Progress& follower) {
+    if (mutated(Mutant::busy_link_counts_as_silence)) return {};
     const std::size_t receivers = state.leadership->followers.size() - state.leadership->witnesses.size();
-    const auto bytes = static_cast<Duration::rep>(
-        receivers * (follower.unacknowledged_bytes() + follower.activity.other_bytes));
-    if (mutated(Mutant::busy_link_counts_as_silence)) return idle_silence_max(state);
-    return idle_silence_max(state) + std::min(bytes * link_time_per_byte, state.config.election_timeout_max);
+    std::uint64_t shared_bytes = 0;
+    for (const Progress& each : state.leadership->followers)
+        if (each.health() != Health::failed) shared_bytes += bytes_on_link(each);
+    return static_cast<Duration::rep>(std::max(receivers * bytes_on_link(follower), shared_bytes)) *
+           link_time_per_byte;
+}
+
+// Beyond the long election timeout, the follower itself takes the link for dead.
+bool is_silent(const State& state, const Progress& follower) {
+    if (follower.is_lost()) return true;
+    const Duration excess = time_since(state, follower.activity.answered) - idle_silence_max(state);
+    return excess >= Duration{} &&
+           excess >= std::min(time_on_link(state, follower), state.config.election_timeout_max);
 }
 
 // A member that needs longer than this for one round delays clients as much as an election.
@@ -42,8 +56,9 @@ Duration stall_max(const State& state) {
     return state.config.election_timeout_max + state.election.round_trip;
 }
 
-bool has_stalled(const State& state, const StallTimer& timer) {
-    return timer.since() != never && time_since(state, timer.since()) >= stall_max(state);
+bool had_stalled(const State& state, const StallTimer& timer, Instant then) {
+    return timer.since() != never &&
+           then - std::max(timer.since(), state.silence.resumed) >= stall_max(state);
 }
 
 // Heartbeats wait behind entries on the link, but not behind those on their way to the follower's disk. The
@@ -64,14 +79,16 @@ void time_heartbeats(const State& state, Progress& follower) {
 
 }  // namespace
 
-// Only a reply to a heartbeat proves a stall, since the entries that were sent before it have arrived.
+// Only a reply to a heartbeat proves a stall, since the entries that were sent before it have arrived. It
+// says nothing of the time after that heartbeat, which it may have spent behind other frames.
 void note_heartbeat_reply(State& state, Progress& follower, const HeartbeatReply& reply) {
     Activity& activity = follower.activity;
     activity.answered = state.now;
     if (reply.round >= activity.other_bytes_round) activity.other_bytes = 0;
     const bool has_left_link = reply.last > follower.match() && follower.reported_last() <= follower.match();
     if (has_left_link) activity.stall.advanced();  // From now on, the entry waits for the disk.
-    activity.is_stalled = activity.is_stalled || has_stalled(state, activity.stall);
+    if (reply.round >= activity.timed_round && had_stalled(state, activity.stall, activity.timed_since))
+        activity.is_stalled = true;
 }
 
 void note_advance(State& state, Progress& follower, std::uint64_t bytes) {
@@ -96,6 +113,12 @@ void note_other_traffic(State& state, Progress& follower, std::uint64_t bytes) {
     activity.other_bytes_round = state.leadership->round + 1;
 }
 
+// Replies may wait behind any number of such frames. A follower that hears no leader soon stops sending them.
+void note_announced_frame(State& state, Progress& follower, Instant now, std::uint64_t bytes) {
+    follower.activity.answered = now;
+    note_other_traffic(state, follower, bytes);
+}
+
 void note_absent_voters(State& state, NodeId lost_leader) {
     if (state.leadership->witnesses.empty()) return;
     for (Progress& follower : state.leadership->followers) {
@@ -117,22 +140,21 @@ void update_health(State& state) {
     // A new leader may not know yet how much of its log is committed.
     const Index committed = std::max(state.commit, leadership.elected_with.index);
     for (Progress& follower : leadership.followers) {
-        const bool is_silent =
-            follower.is_lost() || silence_of(state, follower) >= silence_max(state, follower);
+        const bool is_unheard = is_silent(state, follower);
         Activity& activity = follower.activity;
         if (!leadership.witnesses.empty() && is_witness(state.membership(), follower.id())) {
-            activity.tracker.update({.now = state.now, .has_failed = is_silent}, round_max(state));
+            activity.tracker.update({.now = state.now, .has_failed = is_unheard}, round_max(state));
             continue;
         }
         // A silent member gets the whole time for its next sync once it answers again.
-        activity.stall.update(state.now, follower.match() < last && !is_silent);
+        activity.stall.update(state.now, follower.match() < last && !is_unheard);
         time_heartbeats(state, follower);
         // The first entry of a term waits for several syncs too: those of the term and of the vote.
         const bool is_first_round = follower.health() == Health::unknown;
         activity.tracker.update({.now = state.now,
                                  .match = follower.match(),
                                  .committed = committed,
-                                 .has_failed = is_silent || activity.is_stalled,
+                                 .has_failed = is_unheard || activity.is_stalled,
                                  .needs_snapshot = follower.mode() == Mode::snapshot},
                                 is_first_round ? stall_max(state) : round_max(state));
     }
@@ -140,8 +162,9 @@ void update_health(State& state) {
 
 // While the next heartbeat is timed, fast writers could get far ahead. So a full window counts for longer.
 bool waits_for_link(const State& state, const Progress& follower) {
-    if (mutated(Mutant::full_link_sets_no_pace) || follower.health() == Health::failed) return false;
-    if (is_link_full(state, follower)) return follower.match() < state.commit;
+    if (follower.match() >= state.commit || follower.health() == Health::failed) return false;
+    if (mutated(Mutant::full_link_sets_no_pace)) return false;
+    if (is_link_full(state, follower)) return true;
     return follower.next() <= state.commit &&
            state.now < follower.activity.link_full + state.config.election_timeout_max;
 }
@@ -157,7 +180,7 @@ Duration silence_of(const State& state, const Progress& follower) {
 }
 
 bool is_own_disk_stalled(const State& state) {
-    return has_stalled(state, state.leadership->own_stall);
+    return had_stalled(state, state.leadership->own_stall, state.now);
 }
 
 }  // namespace kvbus::raft

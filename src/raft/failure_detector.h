@@ -17,6 +17,7 @@ void note_advance(State& state, Progress& follower, std::uint64_t bytes);
 // The first entries had to wait until the vote was on the voter's disk, so its first round begins now.
 void note_late_vote(State& state, NodeId voter);
 void note_other_traffic(State& state, Progress& follower, std::uint64_t bytes);
+void note_announced_frame(State& state, Progress& follower, Instant now, std::uint64_t bytes);
 // Voters that have not answered the pre-vote are silent already. Otherwise a failover would take longer.
 void note_absent_voters(State& state, NodeId lost_leader);
 

@@ -47,9 +47,13 @@ constexpr std::size_t name_of_line_bytes_max = 4 << 10;  // what is campaigned f
 constexpr std::size_t watch_reply_bytes = 1 << 20;      // events in one reply, when the request names no size
 constexpr std::size_t watch_reply_bytes_max = 8 << 20;  // and at most; an event that reaches it still goes in
 
-constexpr std::size_t batch_bytes_max = 2 << 20;  // of commands in one log entry; a larger one goes alone
+// An unanswered write is repeated later by one more wait for each part of this size.
+constexpr std::size_t write_bytes_per_wait = 2 << 20;
+
+// A follower hears nothing until a whole frame has arrived, also on a narrow link that it shares with others.
+constexpr std::size_t batch_bytes_max = 128 << 10;  // of commands in one log entry; a larger one goes alone
 constexpr std::size_t batch_commands_max = 16'384;
-constexpr std::size_t append_bytes_max = 1 << 20;  // entries in one Append; a larger single entry goes alone
+constexpr std::size_t append_bytes_max = 128 << 10;  // entries in one Append; a larger entry goes alone
 constexpr std::size_t append_entries_max = 4096;
 constexpr std::size_t forward_commands_max = 4096;      // commands in one forwarded frame
 constexpr std::size_t peer_frame_bytes_max = 16 << 20;  // one ZeroMQ message between nodes

@@ -11,7 +11,7 @@
 namespace kvbus::node {
 namespace {
 
-// A write waits this long for each batch's worth of bytes. The wait doubles, as each copy loads the link.
+// A write waits this long for each write_bytes_per_wait. The wait doubles, as each copy loads the link.
 constexpr Duration resend_delay_min = std::chrono::seconds{1};
 constexpr std::uint32_t doublings_max = 3;
 // The leader replicates the first frames while further ones arrive, so that both links work at once.
@@ -143,11 +143,17 @@ std::vector<HeldWrite> Forwarding::take_all() {
     return all;
 }
 
-void Forwarding::answered(const wire::ForwardedOutcome& answer) {
+void Forwarding::answered(Instant now, const wire::ForwardedOutcome& answer) {
     const auto found = entry_of(answer.id);
     if (found == entries_.end() || found->second.stage == Stage::answered)
         return sometimes(Sometimes::forwarded_answer_no_longer_wanted);
-    found->second.stage = Stage::answered;
+    Entry& entry = found->second;
+    const bool is_timed = entry.stage == Stage::at_leader && answer.id == entry.last_copy;
+    if (is_timed && (now - entry.since >= slowest_answer_ || now >= slowest_answer_expiry_)) {
+        slowest_answer_ = now - entry.since;
+        slowest_answer_expiry_ = now + 2 * slowest_answer_;
+    }
+    entry.stage = Stage::answered;
     answers_.emplace_back(answer).id = found->first;
 }
 
@@ -194,6 +200,7 @@ std::optional<HeldWrite> Forwarding::refused(Instant now, std::uint64_t copy, co
 }
 
 void Forwarding::leader_changed() {
+    slowest_answer_expiry_ = at_once;
     for (auto& [id, entry] : entries_) {
         entry.reason.clear();
         entry.repeats = 0;
@@ -202,7 +209,9 @@ void Forwarding::leader_changed() {
 }
 
 std::vector<Forwarding::Expired> Forwarding::expire(Instant now, Duration round_trip) {
-    const Duration first_wait = std::max(resend_delay_min, 4 * round_trip);  // A forwarded write takes two.
+    const Duration slowest_answer = now < slowest_answer_expiry_ ? slowest_answer_ : Duration{};
+    // A forwarded write takes two round trips.
+    const Duration first_wait = std::max({resend_delay_min, 4 * round_trip, 2 * slowest_answer});
     std::vector<Expired> expired;
     for (auto position = entries_.begin(); position != entries_.end();) {
         auto& [id, entry] = *position;
@@ -213,7 +222,7 @@ std::vector<Forwarding::Expired> Forwarding::expire(Instant now, Duration round_
             expired.push_back({take(position++).write, std::move(reason)});
             continue;
         }
-        const auto shares = static_cast<int>(1 + entry.held.write.bytes / wire::limits::batch_bytes_max);
+        const auto shares = static_cast<int>(1 + entry.held.write.bytes / wire::limits::write_bytes_per_wait);
         const auto resend_delay = first_wait * (shares << std::min(entry.repeats, doublings_max));
         if (entry.awaits_leader() && now - entry.since >= resend_delay) {
             ++entry.repeats;

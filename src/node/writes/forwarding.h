@@ -37,7 +37,7 @@ class Forwarding {
     [[nodiscard]] std::vector<HeldWrite> take_all();
 
     // Keeps the leader's answer for take_answered(), unless it is late or a duplicate.
-    void answered(const wire::ForwardedOutcome& answer);
+    void answered(Instant now, const wire::ForwardedOutcome& answer);
     struct Answered {
         HeldWrite held;
         wire::ForwardedOutcome answer;
@@ -67,7 +67,9 @@ class Forwarding {
         PendingWrite write;
         std::string reason;  // for the client
     };
-    // Removes the writes that have timed out, and resends overdue ones, since the bus may lose a frame.
+    // Removes the writes that have timed out, and resends overdue ones, since the bus may lose a frame. A
+    // write is not overdue while recent answers have taken half as long: it then waits on the link or at the
+    // leader.
     [[nodiscard]] std::vector<Expired> expire(Instant now, Duration round_trip = {});
 
     [[nodiscard]] bool empty() const { return entries_.empty(); }
@@ -115,6 +117,8 @@ class Forwarding {
     std::vector<wire::ForwardedOutcome> answers_;  // Each has the id of its entry, which may be removed.
     std::uint64_t cost_ = 0;
     bool has_resends_ = false;
+    Duration slowest_answer_{};  // It counts until slowest_answer_expiry_.
+    Instant slowest_answer_expiry_ = at_once;
     ClientId session_;
     std::uint64_t session_window_;
     Sequence last_own_;

@@ -153,7 +153,7 @@ void Writes::began_leading(Instant now) {
 // A frame that names a term is for the leader of that term alone, which decides once on each copy in it.
 void Writes::on_forward(Instant now, NodeId from, wire::Forward& forward) {
     replica_.core.suspend_pacing(now, from);  // Its clients may read there what they wrote.
-    if (forward.announced_bytes != 0) replica_.core.link_is_busy(from, forward.announced_bytes);
+    if (forward.announced_bytes != 0) replica_.core.frame_announced(now, from, forward.announced_bytes);
     const bool names_term = forward.term > Term{};
     const bool is_for_this =
         replica_.leads() && alarms_.is_trusted() && (!names_term || forward.term == replica_.role.term);
@@ -424,7 +424,7 @@ void Writes::on_forward_reply(Instant now, const wire::ForwardReply& reply) {
         // The machine gives every copy of a sequence the same outcome, and a stale request is never applied
         // again, by any leader. Every other refusal is of one copy: an earlier one may be in the log.
         if (machine::is_evaluated(outcome.code) || outcome.code == Code::stale_request) {
-            forwarding_.answered(answer);
+            forwarding_.answered(now, answer);
             continue;
         }
         const bool is_unknown = outcome.code == Code::outcome_unknown;

@@ -144,7 +144,7 @@ TEST_P(Forwarding, ALargeWriteIsSentAgainLater) {
     cluster.advance(milliseconds{1000});  // the level rises
     cluster.cut(2);
     cluster.disk(3).held = true;
-    const std::string value(wire::limits::batch_bytes_max, 'v');
+    const std::string value(wire::limits::write_bytes_per_wait, 'v');
     const std::size_t before = cluster.sent<wire::Forward>(3).size();
     cluster.request(3, "c", put(1, "k", value, GetParam(), GetParam() == no_session ? 0 : 1));
     cluster.advance(milliseconds{1800});

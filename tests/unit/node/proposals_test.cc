@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "node/apply.h"
+#include "wire/limits.h"
 
 namespace kvbus::node {
 namespace {
@@ -71,7 +72,7 @@ TEST(Proposals, ABatchThatIsFullCarriesTheTimeOfThen) {
     proposals.add(machine::without_session(machine::Put{"a", "1"}), {}, seconds{1});
     proposals.propose(now, core, seconds{1});
     EXPECT_EQ(stored_time(core), seconds{1});
-    const std::string value(1'000'000, 'v');
+    const std::string value(wire::limits::batch_bytes_max * 2 / 5, 'v');
     for (int i = 0; i < 3; ++i)
         proposals.add(machine::without_session(machine::Put{"a", value}), {}, seconds{100});
     EXPECT_FALSE(proposals.empty());

@@ -47,6 +47,11 @@ TEST_F(FailureDetector, AllFollowersShareTheLeadersLink) {
     expect_failure_after(8, {two});
 }
 
+TEST_F(FailureDetector, BytesForAnotherFollowerExcuseSilenceToo) {
+    write({three}, 200'000);
+    expect_failure_after(8, {two}, Index{3});
+}
+
 TEST_F(FailureDetector, OtherTrafficExcusesSilenceUntilALaterHeartbeatIsAnswered) {
     pass_heartbeats(1, {two});
     node.link_is_busy(three, 100'000);
@@ -59,6 +64,19 @@ TEST_F(FailureDetector, OtherTrafficExcusesSilenceUntilALaterHeartbeatIsAnswered
 TEST_F(FailureDetector, AnyAmountOfOtherTrafficExcusesALongElectionTimeout) {
     node.link_is_busy(three, 1);
     node.link_is_busy(three, std::numeric_limits<std::uint64_t>::max());
+    expect_failure_after(4 + timeout_max / heartbeat, {two});
+}
+
+TEST_F(FailureDetector, AReplyThatWaitsBehindForwardedWritesShowsNeitherSilenceNorAStall) {
+    write({two});
+    pass_heartbeats(1, {two});
+    const std::uint64_t early_round = round;
+    for (int frame = 0; frame < 30; ++frame) {
+        node.frame_announced(three, 50'000);
+        pass_heartbeats(2, {two});
+    }
+    node.receive(three, 2, HeartbeatReply{early_round, Index{2}});
+    EXPECT_EQ(health(three), Health::lagging);
     expect_failure_after(4 + timeout_max / heartbeat, {two});
 }
 

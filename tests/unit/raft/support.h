@@ -83,6 +83,7 @@ class Subject {
     void set_room(Room room) { core_.set_room(room); }
     void set_round_trip(Duration round_trip) { core_.set_round_trip(round_trip); }
     void link_is_busy(NodeId peer, std::uint64_t bytes) { core_.link_is_busy(peer, bytes); }
+    void frame_announced(NodeId peer, std::uint64_t bytes) { core_.frame_announced(now_, peer, bytes); }
     void snapshot_part_sent(NodeId peer) { core_.snapshot_part_sent(now_, peer, 1); }
     void begin_to_stop() { core_.begin_to_stop(); }
     void release_witnesses() { core_.release_witnesses(); }
