@@ -26,7 +26,8 @@ def limit_packets(case, megabits, links):
         commands += [f"class add dev lo parent 1: classid 1:{number} htb rate {megabits}mbit quantum 9000",
                      f"qdisc add dev lo parent 1:{number} bfifo limit {megabits * 10_000}"]
     case.addCleanup(case.sh, "tc qdisc delete dev lo root; nft delete table inet bandwidth")
-    case.sh("ip link set lo mtu 9000; tc -batch -", "\n".join(commands).encode())
+    # With segmentation offload, three packets of 64 KiB would fill a queue, and lock the other connections out for seconds.
+    case.sh("ip link set lo mtu 9000 gso_max_segs 1; tc -batch -", "\n".join(commands).encode())
     chain = ["table inet bandwidth {", "chain departure { type filter hook postrouting priority 0;", *rules, "}", "}", ""]
     case.sh("nft -f -", "\n".join(chain).encode())
 

@@ -23,6 +23,7 @@ class DrawnCluster(FaultyCluster):
         self.founders = [f"n{number}" for number in range(1, plan.members + 1)] + ["w"] * plan.has_witness
         self.witness = "w" if plan.has_witness else None
         self.learners, self.clients = [], {}
+        self.leaving = None  # This member may be removed at any moment, and then serves no more.
         self.programs = defaultdict(lambda: programs)
         self.flags, self.variables, self.preloads = defaultdict(list), defaultdict(list), defaultdict(list)
         self.heartbeat_ms, self.megabits = DEFAULT_HEARTBEAT_MS, None

@@ -3,6 +3,7 @@ from harness.cluster import SLOW_DISK
 from overload.resources import limit_links
 from promises.choices import has_peers, needs
 from promises.cluster import DEFAULT_HEARTBEAT_MS
+from promises.layouts import older_member
 
 # deploy/SIZING.md, for a state of 96 MiB: two snapshots, the log, the preallocated space, and disk-free-min.
 SMALL_DISK_MIB = 2 * 96 + 112 + 53 + 64
@@ -47,10 +48,15 @@ def distance(cluster, random):
     return f"{round_trip_ms} ms to {names[0] if len(names) == 1 else 'all'}"
 
 
-@needs(has_peers)
+# A leader of a release up to 0.28 leaves a member no room on the link to catch up.
+@needs(lambda plan: has_peers(plan) and older_member not in plan.choices)
 def narrow_links(cluster, random):
     cluster.megabits = random.choice([20, 20, 40, 100])
     limit_links(cluster, cluster.megabits)
+    # A new member reads the log since the last snapshot. Beside the load, the default of 112 MiB would take a quarter of an hour.
+    for name in cluster.machines:
+        if not any(flag.startswith("--snapshot-log-bytes") for flag in cluster.flags[name]):
+            cluster.flags[name].append(f"--snapshot-log-bytes={cluster.megabits * 250}KiB")
     if "delay" in cluster.sh("ip -brief link"):  # The packets of distant members leave by that device instead of the loopback.
         cluster.sh("tc qdisc add dev delay root handle 1: htb")
         for number in range(1, len(cluster.machines) + 1):

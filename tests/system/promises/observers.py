@@ -47,7 +47,7 @@ def observe_reads(name, played, stopped):
     """A quiet client, which needs linearizable reads of this member while it belongs to the cluster."""
     cluster, waits_since = played.cluster, None
     while not stopped.wait(READ_PAUSE_SECONDS):
-        if client := cluster.clients.get(name):
+        if name != cluster.leaving and (client := cluster.clients.get(name)):
             waits_since = waits_since or time.monotonic()
             reply = client.attempt("Range", 10 * cluster.election_seconds, key=b"quiet")
             played.seen.unserved[name, waits_since] = time.monotonic()

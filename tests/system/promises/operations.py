@@ -68,6 +68,7 @@ def replace_member(played, old):
         client = cluster.client(new)
         played.wait(lambda: isinstance(client.attempt("Range", 10 * cluster.election_seconds, key=b"quiet"), dict), lambda: f"{new} to catch up")
     command = f"member remove {old}" if old in cluster.learners else f"member replace {old} {new} --wait 10s"
+    cluster.leaving = old
     played.run_kvctl(command, is_done=lambda: cluster.nodes[old].poll() is not None)
     cluster.exchange(old, new)
     if new in cluster.clients:
