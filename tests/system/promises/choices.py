@@ -57,4 +57,5 @@ class Plan:
 
 def possible_pairs(tables, has_older):
     labels = [label_of(choice) for table in tables for choice in table]
-    return {pair for size in SIZES for pair in Plan(0, tables, has_older, [size, *labels]).pairs}
+    # The older member excludes other choices.
+    return {pair for size in SIZES for older in {False, has_older} for pair in Plan(0, tables, older, [size, *labels]).pairs}
