@@ -76,6 +76,24 @@ TEST_F(Stopping, ALeaderChoosesAgainWhenItsSuccessorDies) {
     EXPECT_EQ(role(3).kind, raft::RoleKind::leader);
 }
 
+// The witness is node 5.
+class StoppingOneOfFour : public Stopping {
+  protected:
+    StoppingOneOfFour() : Stopping(5, 5) {}
+};
+
+TEST_F(StoppingOneOfFour, ANewLeaderDoesNotCountOnAMemberThatStoppedBeforeItsElection) {
+    kill(4);
+    make_two_a_candidate();
+    cluster.advance(50ms);
+    cluster.cut(1);
+    cluster.node(2).peer_lost(cluster.now(), NodeId{1});
+    const Term term = role(2).term;
+    begin_to_stop(2);
+    EXPECT_LE(wait_for_stop(2), 300ms);
+    EXPECT_EQ(role(3).term, term);
+}
+
 // The witness is node 3.
 class StoppingBesideWitness : public Stopping {
   protected:
