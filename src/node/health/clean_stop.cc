@@ -14,14 +14,13 @@ namespace {
 // With the export of kvbus-etcd, a stop then fits into the 30 s that a kubelet allows.
 constexpr Duration catch_up_wait_max = std::chrono::seconds{10};
 
-// While a follower loads a snapshot, its log stands still.
-bool may_advance(const raft::FollowerStatus& follower) {
-    return follower.health != raft::Health::failed || (follower.needs_snapshot && follower.heard_lately);
+// A new leader counts every follower as heard at first, also one that has stopped before the election.
+bool has_answered(const raft::FollowerStatus& follower) {
+    return follower.match > Index{} || follower.needs_snapshot;
 }
 
-// A new leader counts every follower as heard at first, also one that has stopped before the election.
-bool is_known_to_advance(const raft::FollowerStatus& follower) {
-    return follower.health != raft::Health::unknown && may_advance(follower);
+bool may_answer(const raft::FollowerStatus& follower) {
+    return has_answered(follower) || follower.health != raft::Health::failed;
 }
 
 // Beside a witness, a transfer to members that lose their quorum a moment later only does harm: the new
@@ -82,9 +81,9 @@ CleanStop::Phase CleanStop::next_phase(Instant now) {
 CleanStop::Phase CleanStop::choose_successor(Instant now) {
     const raft::Status status = replica_.core.status();
     const raft::Membership& membership = replica_.core.membership();
-    if (now >= began_ + catch_up_wait_max || !leaves_quorum(status, membership, may_advance))
+    if (now >= began_ + catch_up_wait_max || !leaves_quorum(status, membership, may_answer))
         return Phase::releasing;
-    if (!leaves_quorum(status, membership, is_known_to_advance)) return Phase::choosing;
+    if (!leaves_quorum(status, membership, has_answered)) return Phase::choosing;
     if (const auto best = best_successor(status, membership); best && replica_.core.hand_over(now, *best)) {
         successor_ = *best;
         log_info("member " + config_.name + " is to stop, and hands over its leadership to " +
@@ -97,7 +96,10 @@ CleanStop::Phase CleanStop::choose_successor(Instant now) {
         std::ranges::any_of(status.followers, [&](const raft::FollowerStatus& follower) {
             const bool may_have_room = follower.room == raft::Room::enough ||
                                        (follower.room == raft::Room::unknown && awaits_reports);
-            return may_advance(follower) && may_have_room && raft::may_lead(membership, follower.id);
+            // While a follower loads a snapshot, its log stands still.
+            const bool advances =
+                follower.health != raft::Health::failed || (follower.needs_snapshot && follower.heard_lately);
+            return advances && may_have_room && raft::may_lead(membership, follower.id);
         });
     return may_catch_up ? Phase::choosing : Phase::releasing;
 }
