@@ -162,9 +162,8 @@ def empty_directories(played, random):
         names = start_with_other_data(played, random, "empty")
         for name in names:
             cluster.crash(name)
-        # If the others have won an election with their votes, a return to the original directories is the rollback of a majority.
-        others = [name for name in cluster.voters if name not in names]
-        are_refilled = len(names) > len(others) and any(" leads in term " in cluster.log_since_start(name) for name in others)
+        # Once a leader has refilled the empty directories, a return to the original ones is a rollback.
+        are_refilled = any(" leads in term " in cluster.log_since_start(name) for name in cluster.voters if name not in names)
         for name in names:
             cluster.flags[name] += [f"--data-dir={name}.empty"] * are_refilled
             cluster.run_member(name)
