@@ -62,11 +62,12 @@ bool had_stalled(const State& state, const StallTimer& timer, Instant then) {
 }
 
 // Heartbeats wait behind entries on the link, but not behind those on their way to the follower's disk. The
-// measured round trip is no excuse, because it grows with that queue.
+// measured round trip is no excuse, because it grows with that queue. A dead link delivers no entries either.
 bool is_link_full(const State& state, const Progress& follower) {
-    return follower.acknowledged_round < follower.activity.timed_round &&
-           time_since(state, follower.activity.timed_since) >=
-               heartbeats_of_silence * state.config.heartbeat_interval;
+    const Activity& activity = follower.activity;
+    return follower.acknowledged_round < activity.timed_round &&
+           activity.advanced >=
+               activity.timed_since + heartbeats_of_silence * state.config.heartbeat_interval;
 }
 
 void time_heartbeats(const State& state, Progress& follower) {

@@ -144,38 +144,55 @@ class FullLink : public FailureDetector {
 
 TEST_F(FullLink, HoldsAMemberBackWhileAHeartbeatIsOverdue) {
     node.set_round_trip(8 * heartbeat);  // Greetings wait behind the entries too.
-    write({two}, 100'000);
-    pass_heartbeats(3, {two});
+    for (int entry = 0; entry < 3; ++entry)
+        write({two}, 100'000);
+    pass_heartbeats(4, {two});
+    node.acknowledge(three, 3);
     EXPECT_FALSE(three_waits());
-    pass_heartbeats(2, {two});
+    pass_heartbeats(1, {two});
+    node.acknowledge(three, 4);
     EXPECT_TRUE(three_waits());
     EXPECT_TRUE(node.core().has_follower_behind());
     EXPECT_EQ(health(three), Health::current);
-    pass_heartbeats(1, {two, three}, Index{3});
+    pass_heartbeats(1, {two, three}, Index{5});
     EXPECT_FALSE(three_waits());
 }
 
 TEST_F(FullLink, HoldsNoMemberBackThatTheQuorumWaitsFor) {
     write({}, 100'000);
+    write({}, 100'000);
     pass_heartbeats(6, {two});
+    node.acknowledge(three, 3);
+    EXPECT_FALSE(three_waits());
+}
+
+TEST_F(FullLink, IsNotMistakenForADeadOne) {
+    write({two}, 1'000'000);
+    pass_heartbeats(15, {two});
+    ASSERT_NE(health(three), Health::failed);
     EXPECT_FALSE(three_waits());
 }
 
 TEST_F(FullLink, HoldsNoMemberBackThatHasFailed) {
-    write({two});
+    write({two}, 100'000);
+    write({two}, 100'000);
     pass_heartbeats(6, {two});
+    node.acknowledge(three, 3);
+    ASSERT_TRUE(three_waits());
+    node.lose(three);
     EXPECT_FALSE(three_waits());
 }
 
 TEST_F(FullLink, IsRememberedForAMemberWhoseWindowIsFull) {
-    for (int entry = 0; entry < 10; ++entry)
+    for (int entry = 0; entry < 12; ++entry)
         write({two}, 1'000'000);
     pass_heartbeats(2, {two, three});
     EXPECT_FALSE(three_waits());  // Its disk may be slow.
     pass_heartbeats(5, {two});
+    node.acknowledge(three, 3);
     pass_heartbeats(2, {two, three});
     EXPECT_TRUE(three_waits());
-    node.acknowledge(three, 3);
+    node.acknowledge(three, 4);
     pass_heartbeats(timeout_max / heartbeat - 1, {two, three});
     EXPECT_FALSE(three_waits());
     EXPECT_NE(health(three), Health::failed);
