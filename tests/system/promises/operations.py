@@ -160,13 +160,14 @@ def empty_directories(played, random):
     cluster = played.cluster
     with played.failure("empty directories"):
         names = start_with_other_data(played, random, "empty")
-        for name in names:
-            cluster.crash(name)
-        # Once a leader has refilled the empty directories, a return to the original ones is a rollback.
-        are_refilled = any(" leads in term " in cluster.log_since_start(name) for name in cluster.voters if name not in names)
-        for name in names:
-            cluster.flags[name] += [f"--data-dir={name}.empty"] * are_refilled
-            cluster.run_member(name)
+        if any(" leads in term " in cluster.log_since_start(name) for name in cluster.voters if name not in names):
+            for name in names:  # That leader refills the empty directories, so a return to the original ones would be a rollback.
+                cluster.flags[name].append(f"--data-dir={name}.empty")
+        else:
+            for name in names:
+                cluster.crash(name)
+            for name in names:
+                cluster.run_member(name)
         played.require_service(cluster.voters_with_data)
 
 
