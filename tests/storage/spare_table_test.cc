@@ -24,8 +24,12 @@ class SpareTableTest : public testing::Test {
     void SetUp() override {
         reopen();
         ASSERT_TRUE(opened_->store->upgrade().ok());
-        store(snapshots(), snapshot_of_mib(1, 2));
-        snapshots().remove(1);
+        // While a background job from the upgrade runs, RocksDB puts deletions off, and no spare is kept.
+        const Instant deadline = monotonic_now() + std::chrono::minutes{1};
+        do {
+            store(snapshots(), snapshot_of_mib(1, 2));
+            snapshots().remove(1);
+        } while (!exists(spare_) && monotonic_now() < deadline);
         ASSERT_TRUE(exists(spare_));
     }
     void reopen() {
