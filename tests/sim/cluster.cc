@@ -126,12 +126,14 @@ void Cluster::deliver(PeerMessage message, node::Lane lane, bool is_trapped) {
     message.number = ++messages_;
     if (!is_trapped)
         message.arrivals = network_.send(agenda_.now(), message.from, message.to, lane, message.frame.size());
+    // The other side's process has taken this frame, so no late copy can reach the next one at that address.
+    const bool is_taken = is_tapped() && !replica(message.to).is_up();
     for (const Instant arrival : message.arrivals) {
-        agenda_.at(arrival,
-                   [this, to = message.to, number = message.number, frame = std::string{message.frame}] {
-                       if (!traps_.is_dropped(number) && agenda_.now() >= all_cut_until_)
-                           replica(to).peer_frame(frame);
-                   });
+        agenda_.at(arrival, [this, is_taken, to = message.to, number = message.number,
+                             frame = std::string{message.frame}] {
+            if (!is_taken && !traps_.is_dropped(number) && agenda_.now() >= all_cut_until_)
+                replica(to).peer_frame(frame);
+        });
     }
     if (Onlooker* onlooker = agenda_.onlooker()) onlooker->sent(message);
 }
