@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "storage/mark.h"
+#include "storage/wal/segment_writer.h"
 
 namespace kvbus::storage {
 namespace {
@@ -16,6 +17,10 @@ namespace {
 // Free space is looked at even when nothing is written: a node that refuses writes for lack of it must see it
 // return.
 constexpr Duration measure_interval = std::chrono::seconds{1};
+
+// The WAL syncs whenever its buffer is full, so a larger batch would save little. Its completion would wait
+// for several syncs, and a leader would take a slow disk for a stalled one. The margin is for the headers.
+constexpr std::size_t batch_bytes_max = sizeof(SegmentWriter::Buffer) / 16 * 15;
 
 }  // namespace
 
@@ -174,10 +179,15 @@ void DiskThread::take(Work& work) {
     loaded_.clear();
     std::size_t later = 0;  // so many stay in the queue of those that were looked at
     std::size_t looked_at = 0;
+    std::size_t bytes = 0;
     for (; looked_at < queue_.size() && !work.publication; ++looked_at) {
         auto& item = queue_[looked_at];
         if (auto* write = std::get_if<raft::Write>(&item)) {
             if (write->install && (later > 0 || !work.writes.empty())) break;
+            for (const raft::Entry& entry : write->append)
+                bytes += entry.data.size();
+            // A fetch must see all earlier writes.
+            if (bytes > batch_bytes_max && !work.writes.empty() && work.fetches.empty()) break;
             work.writes.push_back(std::move(*write));
         } else if (auto& publication = std::get<Publication>(item); publication.is_synced && later == 0) {
             work.publication = std::move(publication);

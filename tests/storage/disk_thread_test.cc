@@ -52,6 +52,37 @@ TEST_F(DiskThreadTest, WhatGathersDuringASyncSharesTheNext) {
     EXPECT_EQ(disk_->usage().syncs, before + 2);
 }
 
+class DiskThreadBacklog : public DiskThreadFixture {
+  protected:
+    // Six writes of 900 kB gather during the sync of a first one.
+    void gather() {
+        sync_gate::hold();
+        submit(1, 1);
+        ASSERT_TRUE(sync_gate::wait_for_held_sync());
+        for (std::uint64_t n = 2; n <= 7; ++n) {
+            raft::Write write = append(n, n, 1, n - 1);
+            write.id = raft::WriteId{n};
+            write.append.front().data = Blob::copy_of(std::string(900'000, 'v'));
+            disk_->submit(std::move(write));
+        }
+    }
+};
+
+TEST_F(DiskThreadBacklog, IsStoredInBatchesOfOneSync) {
+    gather();
+    sync_gate::release();
+    collect_through(7);
+    EXPECT_EQ(disk_->usage().syncs, 4);
+}
+
+TEST_F(DiskThreadBacklog, IsSeenByALaterFetch) {
+    gather();
+    disk_->fetch({NodeId{2}, Index{7}, Index{7}, 1 << 20});
+    sync_gate::release();
+    collect([&] { return !fetched_.empty(); });
+    EXPECT_EQ(fetched_[0].second.size(), 1);
+}
+
 TEST_F(DiskThreadTest, PromisesAloneCostNoSync) {
     submit(1, 3);
     collect_through(3);
