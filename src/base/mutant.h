@@ -156,7 +156,7 @@ enum class Mutant : std::uint8_t {
     busy_link_counts_as_silence,
     slow_disk_counts_as_failed,
     writers_ignore_catch_up,
-    full_link_sets_no_pace,
+    saturated_member_sets_no_pace,
 
     // The native client.
     client_trusts_outdated_members,

@@ -213,7 +213,7 @@ bool Core::has_follower_behind() const {
            std::ranges::any_of(state_->leadership->followers, [&](const Progress& each) {
                const Health health = each.health();
                return health == Health::returning || health == Health::catching_up ||
-                      health == Health::lagging || waits_for_link(*state_, each);
+                      health == Health::lagging || is_saturated(*state_, each);
            });
 }
 
@@ -336,7 +336,7 @@ Status Core::status() const {
              .has_latest_record = counts_while_blank || (is_witness && witness->is_acknowledged),
              .health = progress.health(),
              .delivered_bytes = progress.activity.delivered_bytes,
-             .waits_for_link = waits_for_link(state, progress)});
+             .is_saturated = is_saturated(state, progress)});
     }
     return status;
 }

@@ -69,7 +69,7 @@ struct FollowerStatus {
     Health health = Health::unknown;  // A witness is either current or has failed.
     // Counts the entries and parts of snapshots that it has got in this term.
     std::uint64_t delivered_bytes = 0;
-    bool waits_for_link = false;  // It lacks committed entries because its link is full.
+    bool is_saturated = false;  // It lacks committed entries because its link or its disk is too slow.
 };
 
 // What a leader knows of the record at the voting witness.

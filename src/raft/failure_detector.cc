@@ -70,9 +70,17 @@ bool is_link_full(const State& state, const Progress& follower) {
                activity.timed_since + heartbeats_of_silence * state.config.heartbeat_interval;
 }
 
+// A member that returns or joins begins with any lag, which says nothing about its speed.
+bool is_held_back_by_window(const State& state, const Progress& follower, std::uint64_t acknowledged_bytes) {
+    if (follower.health() != Health::current && follower.health() != Health::lagging) return false;
+    // Large entries leave a part of the window unused.
+    return follower.next() <= state.commit &&
+           follower.bytes_in_flight() + acknowledged_bytes >= state.config.follower_window_bytes / 2;
+}
+
 void time_heartbeats(const State& state, Progress& follower) {
     Activity& activity = follower.activity;
-    if (is_link_full(state, follower)) activity.link_full = state.now;
+    if (is_link_full(state, follower)) activity.saturated = state.now;
     if (follower.acknowledged_round < activity.timed_round) return;
     activity.timed_round = follower.sent_round;
     activity.timed_since = state.now;
@@ -98,6 +106,8 @@ void note_advance(State& state, Progress& follower, std::uint64_t bytes) {
     activity.delivered_bytes += bytes;
     activity.stall.advanced();
     activity.is_stalled = false;
+    // Only an advance shows it, because the window of a member that has just failed fills up too.
+    if (is_held_back_by_window(state, follower, bytes)) activity.saturated = state.now;
 }
 
 void note_late_vote(State& state, NodeId voter) {
@@ -161,13 +171,13 @@ void update_health(State& state) {
     }
 }
 
-// While the next heartbeat is timed, fast writers could get far ahead. So a full window counts for longer.
-bool waits_for_link(const State& state, const Progress& follower) {
+// Until the next evidence arrives, fast writers could get far ahead. So a full window counts for longer.
+bool is_saturated(const State& state, const Progress& follower) {
     if (follower.match() >= state.commit || follower.health() == Health::failed) return false;
-    if (mutated(Mutant::full_link_sets_no_pace)) return false;
+    if (mutated(Mutant::saturated_member_sets_no_pace)) return false;
     if (is_link_full(state, follower)) return true;
     return follower.next() <= state.commit &&
-           state.now < follower.activity.link_full + state.config.election_timeout_max;
+           state.now < follower.activity.saturated + state.config.election_timeout_max;
 }
 
 bool answers_promptly(const State& state, const Progress& follower) {

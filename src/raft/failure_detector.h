@@ -24,8 +24,9 @@ void note_absent_voters(State& state, NodeId lost_leader);
 // Call it once after each round of inputs.
 void update_health(State& state);
 
-// Whether the follower lacks committed entries because its link is full.
-[[nodiscard]] bool waits_for_link(const State& state, const Progress& follower);
+// Whether the follower lacks committed entries because its link or its disk carries fewer bytes than the
+// writers produce. Long syncs alone do not saturate a follower, since its lag then stays level.
+[[nodiscard]] bool is_saturated(const State& state, const Progress& follower);
 // Whether the follower has answered as recently as a member with a good link always has.
 [[nodiscard]] bool answers_promptly(const State& state, const Progress& follower);
 [[nodiscard]] Duration silence_of(const State& state, const Progress& follower);

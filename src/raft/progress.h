@@ -10,6 +10,7 @@
 #include <deque>
 
 #include "raft/health.h"
+#include "raft/send_window.h"
 #include "raft/types.h"
 
 namespace kvbus::raft {
@@ -42,7 +43,7 @@ struct Activity {
     // One round of heartbeats at a time is timed, until it is answered.
     std::uint64_t timed_round = 0;
     Instant timed_since{};
-    Instant link_full = Instant::min();  // A heartbeat was last seen overdue then.
+    Instant saturated = Instant::min();  // The link or the disk was last seen too slow for the load then.
     HealthTracker tracker{};
 };
 
@@ -96,6 +97,7 @@ class Progress {
     Index sent_commit;                     // the highest commit index that a message to it carried
     std::uint64_t sent_round = 0;
     EntryId sent_last;  // The last Append ended here.
+    SendWindow window;
     Pace pace;
     Activity activity;
 

@@ -34,7 +34,7 @@ Index first_to_fetch(const State& state, Index previous) {
 }
 
 std::uint64_t free_window_of(const State& state, const Progress& follower) {
-    const std::uint64_t window_bytes = state.config.follower_window_bytes;
+    const std::uint64_t window_bytes = follower.window.bytes(state.config);
     return window_bytes - std::min(window_bytes, follower.bytes_in_flight());
 }
 
@@ -77,7 +77,7 @@ bool send_next(State& state, Progress& follower) {
     const Index first = follower.next();
     const bool has_news = first <= state.log.last().index && follower.takes(first);
     if (!has_news && follower.mode() != Mode::probe) return false;
-    const std::uint64_t window_bytes = state.config.follower_window_bytes;
+    const std::uint64_t window_bytes = follower.window.bytes(state.config);
     const bool is_in_memory = first > state.log.base().index;
     std::uint64_t first_bytes = 0;
     // An entry on disk is of unknown size, and waits until a full Append fits.
@@ -132,8 +132,11 @@ void handle_append_reply(State& state, NodeId from, const AppendReply& reply) {
         const Index matched = progress->match();
         const std::uint64_t unacknowledged = progress->unacknowledged_bytes();
         progress->accepted(match);
-        if (progress->match() > matched)
-            note_advance(state, *progress, unacknowledged - progress->unacknowledged_bytes());
+        if (progress->match() > matched) {
+            const std::uint64_t bytes = unacknowledged - progress->unacknowledged_bytes();
+            progress->window.note_acknowledged(state.config, state.now, bytes);
+            note_advance(state, *progress, bytes);
+        }
         return advance_commit(state);
     }
     const bool was_probing = progress->mode() == Mode::probe;
@@ -219,7 +222,7 @@ void handle_fetched(State& state, const LogFetch& fetch, std::vector<Entry> entr
     if (outstanding == state.fetches_outstanding.end()) return;
     state.fetches_outstanding.erase(outstanding);
     Progress* progress = follower(state, fetch.follower);
-    if (progress == nullptr || !progress->may_send(0, state.config.follower_window_bytes))
+    if (progress == nullptr || !progress->may_send(0, progress->window.bytes(state.config)))
         return sometimes(Sometimes::fetch_answer_too_late);
 
     const Index previous = progress->next() - 1;

@@ -120,7 +120,7 @@ struct Config {
     Duration election_timeout_min = std::chrono::milliseconds{500};   // the timeout is drawn anew from
     Duration election_timeout_max = std::chrono::milliseconds{1000};  // [min, max) for each wait (5.2)
     std::uint64_t append_bytes_max = 128 << 10;     // entries in one Append; a larger single entry goes alone
-    std::uint64_t follower_window_bytes = 8 << 20;  // sent and not acknowledged, per follower
+    std::uint64_t follower_window_bytes = 8 << 20;  // per follower, before it grows (send_window.h)
     std::uint64_t log_window_bytes = 32 << 20;      // committed entries kept in memory for followers
     // Of entries that are not committed, or not on this node's own disk; above it propose() refuses. So much
     // may still have to go there when others have filled it (storage/space/reserve.cc).

@@ -24,8 +24,7 @@ void Followers::turn(Instant now) {
     if (replica_.core.has_follower_behind() || (replica_.leads() && may_await_vote)) {
         for (const raft::FollowerStatus& follower : replica_.core.status().followers) {
             if (follower.health == raft::Health::failed || members_.is_witness(follower.id)) continue;
-            if (follower.health != raft::Health::current || follower.waits_for_link ||
-                awaits_vote(follower.id))
+            if (follower.health != raft::Health::current || follower.is_saturated || awaits_vote(follower.id))
                 readers.push_back({follower.id, follower.delivered_bytes, sets_pace(follower),
                                    replica_.core.bytes_after(follower.match)});
         }
@@ -50,7 +49,7 @@ void Followers::add_figures(Instant now, wire::NodeStatus& status) const {
 
 bool Followers::sets_pace(const raft::FollowerStatus& follower) const {
     if (mutated(Mutant::writers_ignore_catch_up)) return false;
-    if (follower.waits_for_link) return true;
+    if (follower.is_saturated) return true;
     switch (follower.health) {
         case raft::Health::catching_up:
             return true;

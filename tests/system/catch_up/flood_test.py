@@ -1,23 +1,32 @@
-"""A member that is behind catches up, although a flood would use the leader's whole link for ever."""
+"""A member that is behind catches up, although a flood would use the leader's whole link, or that member's whole disk, for ever."""
 from catch_up.fixture import revision_at
 from conditions.forms import answer, wait_until_ready
 from harness.bulk_writer import BulkWriter
 from harness.cluster import wait_for
 from overload.fixture import OverloadCase, names_of
 from overload.resources import limit_link_to, limit_links
-from witness.fixture import assert_has_keys, is_released
+from witness.fixture import SlowDisks, assert_has_keys, is_released
 
 LINK_MEGABITS = 80
 BACKLOG_PUTS = 100  # 10 MB
 
 
-class EndlessFlood(OverloadCase):
+class FloodCase(OverloadCase):
     clients_wait_for_ready = True
 
     def await_puts(self, flood, count):
         goal = len(flood.acknowledged) + count
         wait_for(lambda: len(flood.acknowledged) >= goal, lambda: f"the flood's puts{self.logs()}")
 
+    def assert_follower_keeps_up(self, flood, lag_puts_max):
+        follower, leader = self.client(self.follower), self.client(self.leading)
+        for _ in range(3):
+            self.await_puts(flood, 5 * BACKLOG_PUTS)
+            wait_for(lambda: revision_at(follower) + lag_puts_max > revision_at(leader), lambda: f"the follower to keep up{self.logs()}")
+        flood.stop()
+
+
+class EndlessFlood(FloodCase):
     def test_a_learner_is_promoted(self):
         self.start_cluster(names=names_of(3))
         learner_url = self.peer_url("m4")
@@ -36,11 +45,7 @@ class EndlessFlood(OverloadCase):
         self.start_cluster(names=names_of(3))
         limit_link_to(self, self.follower, LINK_MEGABITS)
         flood = BulkWriter(self, self.leading, keys=BACKLOG_PUTS, rate=2 * LINK_MEGABITS * 1e6 / 8 / 100_000)
-        follower, leader = self.client(self.follower), self.client(self.leading)
-        for _ in range(3):
-            self.await_puts(flood, 5 * BACKLOG_PUTS)
-            wait_for(lambda: revision_at(follower) + 2 * BACKLOG_PUTS > revision_at(leader), lambda: f"the follower to keep up{self.logs()}")
-        flood.stop()
+        self.assert_follower_keeps_up(flood, 2 * BACKLOG_PUTS)
 
     def test_a_member_returns_beside_a_witness(self):
         self.start_cluster(names=names_of(2))
@@ -56,3 +61,11 @@ class EndlessFlood(OverloadCase):
         self.await_roles()
         self.kill(self.leading)
         assert_has_keys(self, self.follower, flood.stop())
+
+
+class SlowFollower(SlowDisks, FloodCase):
+    def test_a_member_that_never_failed_keeps_up_with_a_slow_disk(self):
+        """With syncs of 250 ms, it stores at most 8 MB a second."""
+        self.start_cluster(names=names_of(3))
+        self.delay_syncs(self.follower, 250)
+        self.assert_follower_keeps_up(BulkWriter(self, self.leading, keys=BACKLOG_PUTS, rate=6 * BACKLOG_PUTS), 2 * BACKLOG_PUTS)

@@ -12,9 +12,9 @@ STALL_MS = 600_000  # a sync that outlasts any test
 class SlowDisks:
     """Lets a test slow down each member's disk."""
 
-    def run_member(self, name, *flags, **options):
-        prefix = ["env", f"LD_PRELOAD={SLOW_DISK}", f"KVBUS_TEST_SYNC_DELAY={self.dir}/{name}.delay"]
-        return super().run_member(name, *flags, prefix=prefix, **options)
+    def run_member(self, name, *flags, prefix=(), **options):
+        preload = ["env", f"LD_PRELOAD={SLOW_DISK}", f"KVBUS_TEST_SYNC_DELAY={self.dir}/{name}.delay"]
+        return super().run_member(name, *flags, prefix=[*prefix, *preload], **options)
 
     def delay_syncs(self, name, milliseconds):
         (self.dir / f"{name}.delay").write_text(str(milliseconds))

@@ -139,7 +139,7 @@ TEST_F(FailureDetector, AMemberThatFetchesASnapshotCatchesUp) {
 
 class FullLink : public FailureDetector {
   protected:
-    bool three_waits() { return node.status().followers.at(1).waits_for_link; }
+    bool three_waits() { return node.status().followers.at(1).is_saturated; }
 };
 
 TEST_F(FullLink, HoldsAMemberBackWhileAHeartbeatIsOverdue) {
@@ -184,18 +184,60 @@ TEST_F(FullLink, HoldsNoMemberBackThatHasFailed) {
 }
 
 TEST_F(FullLink, IsRememberedForAMemberWhoseWindowIsFull) {
-    for (int entry = 0; entry < 12; ++entry)
-        write({two}, 1'000'000);
-    pass_heartbeats(2, {two, three});
-    EXPECT_FALSE(three_waits());  // Its disk may be slow.
-    pass_heartbeats(5, {two});
+    write({two}, 1'000'000);
+    write({two}, 1'000'000);
+    pass_heartbeats(6, {two});
     node.acknowledge(three, 3);
     pass_heartbeats(2, {two, three});
-    EXPECT_TRUE(three_waits());
     node.acknowledge(three, 4);
+    EXPECT_FALSE(three_waits());
+    for (int entry = 0; entry < 12; ++entry)
+        write({two}, 1'000'000);
+    EXPECT_TRUE(three_waits());
     pass_heartbeats(timeout_max / heartbeat - 1, {two, three});
     EXPECT_FALSE(three_waits());
     EXPECT_NE(health(three), Health::failed);
+}
+
+// Node 3 answers every heartbeat, and its window holds eight of these entries.
+class SlowDisk : public FullLink {
+  protected:
+    void write_megabytes(int count) {
+        for (int entry = 0; entry < count; ++entry)
+            write({two}, 1'000'000);
+        pass_heartbeats(1, {two, three});
+    }
+};
+
+TEST_F(SlowDisk, SetsThePaceWhileCommittedEntriesWaitForTheWindow) {
+    write_megabytes(9);
+    node.acknowledge(three, 10);
+    EXPECT_TRUE(three_waits());
+    EXPECT_TRUE(node.core().has_follower_behind());
+    node.acknowledge(three, 11);
+    EXPECT_FALSE(three_waits());
+}
+
+TEST_F(SlowDisk, SetsNoPaceIfTheWindowHasSufficed) {
+    write_megabytes(8);
+    node.acknowledge(three, 10);
+    write_megabytes(9);
+    EXPECT_FALSE(three_waits());
+}
+
+TEST_F(SlowDisk, SetsNoPaceOnceItHasStopped) {
+    write_megabytes(1);
+    node.acknowledge(three, 3);
+    write_megabytes(20);
+    EXPECT_FALSE(three_waits());
+}
+
+TEST_F(SlowDisk, IsNotInferredFromTheLagOfAMemberThatReturns) {
+    node.lose(three);
+    write_megabytes(20);
+    node.acknowledge(three, 3);
+    ASSERT_EQ(health(three), Health::returning);
+    EXPECT_FALSE(three_waits());
 }
 
 TEST(FailureDetectorWhileProbing, EachStepBackIsProgress) {
