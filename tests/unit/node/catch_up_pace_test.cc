@@ -77,10 +77,10 @@ class SlowThirdMember : public ::testing::Test {
     SlowThirdMember() { cluster.elect(1); }
 
     // Returns the number of writes that were committed.
-    std::uint64_t write_for(Duration time) {
+    std::uint64_t write_for(Duration time, std::size_t value_bytes = 20'000) {
         const Revision before = cluster.node(1).machine().revision();
         for (const Instant end = cluster.now() + time; cluster.now() < end; cluster.advance(10ms)) {
-            cluster.request(1, "writer", put(++requests_, "key", std::string(20'000, 'v')));
+            cluster.request(1, "writer", put(++requests_, "key", std::string(value_bytes, 'v')));
             FakeDisk& disk = cluster.disk(3);
             if (!disk.held || disk.writes.empty() || requests_ % 10 != 0) continue;
             cluster.node(3).persisted(cluster.now(), disk.writes.front().id);
@@ -96,11 +96,19 @@ class SlowThirdMember : public ::testing::Test {
     std::uint64_t requests_ = 0;
 };
 
-TEST_F(SlowThirdMember, SlowsNobodyDown) {
+TEST_F(SlowThirdMember, SlowsNobodyDownWhileItsWindowSuffices) {
+    cluster.disk(3).held = true;
+    (void)write_for(1s, 10);
+    EXPECT_EQ(health(), raft::Health::lagging);
+    EXPECT_EQ(write_for(1s, 10), 100U);
+}
+
+TEST_F(SlowThirdMember, SetsThePaceOnceItsWindowHoldsCommittedEntriesBack) {
     cluster.disk(3).held = true;
     (void)write_for(1s);
-    EXPECT_EQ(health(), raft::Health::lagging);
-    EXPECT_EQ(write_for(1s), 100U);
+    const std::uint64_t paced = write_for(1s);
+    EXPECT_GE(paced, 10U);
+    EXPECT_LE(paced, 25U);
 }
 
 TEST_F(SlowThirdMember, SetsThePaceAfterAFailureUntilItFailsAgain) {
