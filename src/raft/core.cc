@@ -336,7 +336,8 @@ Status Core::status() const {
              .has_latest_record = counts_while_blank || (is_witness && witness->is_acknowledged),
              .health = progress.health(),
              .delivered_bytes = progress.activity.delivered_bytes,
-             .is_saturated = is_saturated(state, progress)});
+             .is_saturated = is_saturated(state, progress),
+             .is_silent = is_silent(state, progress)});
     }
     return status;
 }

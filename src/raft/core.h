@@ -70,6 +70,7 @@ struct FollowerStatus {
     // Counts the entries and parts of snapshots that it has got in this term.
     std::uint64_t delivered_bytes = 0;
     bool is_saturated = false;  // It lacks committed entries because its link or its disk is too slow.
+    bool is_silent = false;     // It has failed by not answering, rather than by a log that stands still.
 };
 
 // What a leader knows of the record at the voting witness.

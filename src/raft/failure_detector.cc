@@ -37,14 +37,6 @@ Duration time_on_link(const State& state, const Progress& follower) {
            link_time_per_byte;
 }
 
-// Beyond the long election timeout, the follower itself takes the link for dead.
-bool is_silent(const State& state, const Progress& follower) {
-    if (follower.is_lost()) return true;
-    const Duration excess = time_since(state, follower.activity.answered) - idle_silence_max(state);
-    return excess >= Duration{} &&
-           excess >= std::min(time_on_link(state, follower), state.config.election_timeout_max);
-}
-
 // A member that needs longer than this for one round delays clients as much as an election.
 Duration round_max(const State& state) {
     return state.config.election_timeout_min + state.election.round_trip;
@@ -169,6 +161,14 @@ void update_health(State& state) {
                                  .needs_snapshot = follower.mode() == Mode::snapshot},
                                 is_first_round ? stall_max(state) : round_max(state));
     }
+}
+
+// Beyond the long election timeout, the follower itself takes the link for dead.
+bool is_silent(const State& state, const Progress& follower) {
+    if (follower.is_lost()) return true;
+    const Duration excess = time_since(state, follower.activity.answered) - idle_silence_max(state);
+    return excess >= Duration{} &&
+           excess >= std::min(time_on_link(state, follower), state.config.election_timeout_max);
 }
 
 // Until the next evidence arrives, fast writers could get far ahead. So a full window counts for longer.

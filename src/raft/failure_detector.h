@@ -24,6 +24,7 @@ void note_absent_voters(State& state, NodeId lost_leader);
 // Call it once after each round of inputs.
 void update_health(State& state);
 
+[[nodiscard]] bool is_silent(const State& state, const Progress& follower);
 // Whether the follower lacks committed entries because its link or its disk carries fewer bytes than the
 // writers produce. Long syncs alone do not saturate a follower, since its lag then stays level.
 [[nodiscard]] bool is_saturated(const State& state, const Progress& follower);

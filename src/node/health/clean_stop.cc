@@ -15,12 +15,13 @@ namespace {
 constexpr Duration catch_up_wait_max = std::chrono::seconds{10};
 
 // A new leader counts every follower as heard at first, also one that has stopped before the election.
-bool has_answered(const raft::FollowerStatus& follower) {
-    return follower.match > Index{} || follower.needs_snapshot;
+// Health is no substitute: a member that has just loaded a snapshot counts as failed until its log advances.
+bool is_answering(const raft::FollowerStatus& follower) {
+    return (follower.match > Index{} && !follower.is_silent) || follower.needs_snapshot;
 }
 
 bool may_answer(const raft::FollowerStatus& follower) {
-    return has_answered(follower) || follower.health != raft::Health::failed;
+    return is_answering(follower) || follower.health != raft::Health::failed;
 }
 
 // Beside a witness, a transfer to members that lose their quorum a moment later only does harm: the new
@@ -83,7 +84,7 @@ CleanStop::Phase CleanStop::choose_successor(Instant now) {
     const raft::Membership& membership = replica_.core.membership();
     if (now >= began_ + catch_up_wait_max || !leaves_quorum(status, membership, may_answer))
         return Phase::releasing;
-    if (!leaves_quorum(status, membership, has_answered)) return Phase::choosing;
+    if (!leaves_quorum(status, membership, is_answering)) return Phase::choosing;
     if (const auto best = best_successor(status, membership); best && replica_.core.hand_over(now, *best)) {
         successor_ = *best;
         log_info("member " + config_.name + " is to stop, and hands over its leadership to " +

@@ -94,6 +94,16 @@ TEST_F(StoppingOneOfFour, ANewLeaderDoesNotCountOnAMemberThatStoppedBeforeItsEle
     EXPECT_EQ(role(3).term, term);
 }
 
+TEST_F(StoppingOneOfFour, ALeaderDoesNotCountOnAMemberThatHasFallenSilent) {
+    kill(4);
+    cluster.cut(3);
+    cluster.advance(400ms);  // That is more than the silence of a failure, and less than an election timeout.
+    const Term term = role(1).term;
+    begin_to_stop(1);
+    EXPECT_LE(wait_for_stop(1), 300ms);
+    EXPECT_EQ(role(2).term, term);
+}
+
 // The witness is node 3.
 class StoppingBesideWitness : public Stopping {
   protected:
