@@ -171,6 +171,15 @@ def empty_directories(played, random):
         played.require_service(cluster.voters_with_data)
 
 
+def store_commit_index(played):
+    """Only a member whose disk shows that a write was committed can miss it later. The commit index is stored with the next write."""
+    cluster = played.cluster
+    played.require_service(cluster.voters_with_data)
+    time.sleep(audits.METRIC_AGE_SECONDS)
+    last = max(cluster.metrics(name)["raft_commit_index"] for name in cluster.voters_with_data)
+    played.wait(lambda: all(cluster.metrics(name)["raft_durable_index"] >= last for name in cluster.voters_with_data), lambda: "the syncs")
+
+
 @needs(has_peers)
 def rollback(played, random):
     """Virtual machines are stopped for snapshots, and later rolled back. That needs a recovery, so it is the last operation."""
@@ -182,6 +191,7 @@ def rollback(played, random):
             cluster.sh(f"cp -a {name}.etcd {name}.old")
         for name in cluster.voters_with_data:
             cluster.run_member(name)
+    store_commit_index(played)
     start_with_other_data(played, random, "old")
 
 
