@@ -1,6 +1,7 @@
 #include "certificates/verifier.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <utility>
 
@@ -75,8 +76,15 @@ bool has_subject(const X509* certificate, const X509_NAME* name) {
     return X509_NAME_cmp(X509_get_subject_name(certificate), name) == 0;
 }
 
+// OpenSSL would compare the authority key identifier, which may name the serial number of a CA that has been
+// issued again. Go only orders its candidates by that extension, and the path's signatures are valid.
+int is_issuer_in_path(X509_STORE_CTX* check, X509* certificate, X509* issuer) {
+    const Path& path = *static_cast<const Path*>(X509_STORE_CTX_get_app_data(check));
+    return std::ranges::search(path, std::array{certificate, issuer}).empty() ? 0 : 1;
+}
+
 // Repeats the failed `check` with only these certificates. If that passes, `check` takes over its result.
-bool verify_path(X509_STORE_CTX* check, const Path& path) {
+bool verify_path(X509_STORE_CTX* check, Path path) {
     using Stack = std::unique_ptr<STACK_OF(X509), void (*)(STACK_OF(X509)*)>;
     const auto stack_of = [](std::span<X509* const> certificates) {
         Stack stack(sk_X509_new_null(), [](STACK_OF(X509) * owned) { sk_X509_free(owned); });
@@ -86,10 +94,14 @@ bool verify_path(X509_STORE_CTX* check, const Path& path) {
     };
     const Stack untrusted = stack_of(std::span(path).first(path.size() - 1)),
                 trusted = stack_of({&path.back(), 1});
+    const std::unique_ptr<X509_STORE, decltype(&X509_STORE_free)> store(X509_STORE_new(), X509_STORE_free);
+    KV_CHECK(store != nullptr, "out of memory");
+    X509_STORE_set_check_issued(store.get(), is_issuer_in_path);
     const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> again(X509_STORE_CTX_new(),
                                                                                 X509_STORE_CTX_free);
     const int slot = SSL_get_ex_data_X509_STORE_CTX_idx();
-    KV_CHECK(again && X509_STORE_CTX_init(again.get(), nullptr, path.front(), untrusted.get()) == 1 &&
+    KV_CHECK(again && X509_STORE_CTX_init(again.get(), store.get(), path.front(), untrusted.get()) == 1 &&
+                 X509_STORE_CTX_set_app_data(again.get(), &path) == 1 &&
                  X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(again.get()),
                                         X509_STORE_CTX_get0_param(check)) == 1 &&
                  X509_STORE_CTX_set_ex_data(again.get(), slot, X509_STORE_CTX_get_ex_data(check, slot)) == 1,

@@ -37,6 +37,7 @@ def leaf(extensions=NAMES, **options):
 
 
 ROOT = Certificate(is_trusted=True)
+ISSUED_AGAIN = {"is_trusted": True, "issuer": 0, "has_previous_key": True}
 
 
 class Case(NamedTuple):
@@ -91,6 +92,12 @@ TABLE = {
                         leaf(f"{NAMES}\nauthorityKeyIdentifier=none", issuer=-2)),
     "cross-signed CA": chain(EVERYWHERE, ROOT, Certificate(issuer=0), Certificate(subject="/CN=cross", issuer=-2),
                              Certificate(subject="/CN=cross", issuer=-2, has_previous_key=True), leaf()),
+    "CA issued again": chain(EVERYWHERE, Certificate(subject="/CN=again"), Certificate(subject="/CN=again", **ISSUED_AGAIN),
+                             leaf(f"{NAMES}\nauthorityKeyIdentifier=keyid,issuer:always", issuer=-2)),
+    "CA with a new key identifier": chain(EVERYWHERE, Certificate(subject="/CN=id"),
+                                          Certificate(f"{CA}\nsubjectKeyIdentifier=01:02", subject="/CN=id", **ISSUED_AGAIN), leaf(issuer=-2)),
+    "CA issued again with another key": chain(NOWHERE, Certificate(subject="/CN=other"), Certificate(subject="/CN=other", is_trusted=True, issuer=0),
+                                              leaf(f"{NAMES}\nauthorityKeyIdentifier=keyid,issuer:always", issuer=-2)),
     "rotated CA, expired": chain(NOWHERE, Certificate(subject="/CN=old", is_trusted=True),
                                  Certificate(subject="/CN=old", options="-days 0", is_trusted=True, issuer=0),
                                  leaf(f"{NAMES}\nauthorityKeyIdentifier=none")),
