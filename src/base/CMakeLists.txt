@@ -3,8 +3,8 @@ if(KVBUS_CLIENT_ONLY)
   set(log_libraries "")
 else()
   find_package(spdlog REQUIRED)
-  set(log_sources log.cc log_writer.cc)
-  set(log_libraries spdlog::spdlog nlohmann_json::nlohmann_json)
+  set(log_sources escaping.cc log.cc log_writer.cc)
+  set(log_libraries spdlog::spdlog)
 endif()
 find_library(SODIUM_LIBRARY sodium REQUIRED)
 kvbus_library(base SIMULATED
@@ -13,6 +13,6 @@ kvbus_library(base SIMULATED
   DEPENDS Threads::Threads
   PRIVATE_DEPENDS ${log_libraries} ${SODIUM_LIBRARY})
 # Left out of what is installed (src/client/CMakeLists.txt), so they are objects of their own.
-set_source_files_properties(log.cc log_writer.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(escaping.cc log.cc log_writer.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # A program that has no use for passwords need not link libsodium.
 set_source_files_properties(secrets.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

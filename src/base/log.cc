@@ -12,7 +12,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
@@ -20,6 +19,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/escaping.h"
 #include "base/log_writer.h"
 #include "base/write_within.h"
 
@@ -78,16 +78,16 @@ class ZapLevel final : public spdlog::custom_flag_formatter {
     }
 };
 
-class JsonMessage final : public spdlog::custom_flag_formatter {
+// Any message may contain a client's text, so all are escaped here.
+template <std::string (*escape)(std::string_view)>
+class EscapedMessage final : public spdlog::custom_flag_formatter {
   public:
     void format(const spdlog::details::log_msg& message, const std::tm& /*time*/,
                 spdlog::memory_buf_t& out) override {
-        const nlohmann::json text = std::string(message.payload.data(), message.payload.size());
-        const std::string quoted = text.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-        out.append(quoted.data(), quoted.data() + quoted.size());
+        out.append(escape({message.payload.data(), message.payload.size()}));
     }
     [[nodiscard]] std::unique_ptr<custom_flag_formatter> clone() const override {
-        return std::make_unique<JsonMessage>();
+        return std::make_unique<EscapedMessage>();
     }
 };
 
@@ -105,7 +105,8 @@ const char* pattern() {
 std::unique_ptr<spdlog::formatter> make_formatter() {
     // The journal stamps the time itself. Elsewhere it is UTC, so that the logs of all nodes can be compared.
     auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);
-    formatter->add_flag<JournalPriority>('*').add_flag<JsonMessage>('J').add_flag<ZapLevel>('Z');
+    formatter->add_flag<JournalPriority>('*').add_flag<ZapLevel>('Z');
+    formatter->add_flag<EscapedMessage<json_string>>('J').add_flag<EscapedMessage<printable>>('v');
     formatter->set_pattern(pattern());
     return formatter;
 }

@@ -1,5 +1,5 @@
 // The process's log: lines on stderr, with the level as journald reads it when systemd starts us. Any thread.
-// Callers format with fmt; this header stays free of it.
+// Callers format with fmt; this header stays free of it. A message is escaped, so it stays one line.
 #pragma once
 
 #include <cstdint>

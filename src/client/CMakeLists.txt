@@ -25,7 +25,7 @@ set_source_files_properties(password.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
 add_library(kvbus STATIC)
 add_library(kvbus::kvbus ALIAS kvbus)
 set_target_properties(kvbus PROPERTIES LINKER_LANGUAGE CXX)
-target_sources(kvbus PRIVATE $<FILTER:$<TARGET_OBJECTS:kvbus_base>,EXCLUDE,/log\.cc\.o$|/log_writer\.cc\.o$>)
+target_sources(kvbus PRIVATE $<FILTER:$<TARGET_OBJECTS:kvbus_base>,EXCLUDE,/escaping\.cc\.o$|/log\.cc\.o$|/log_writer\.cc\.o$>)
 foreach(part raft machine wire zmq spawn client_core client)
   target_sources(kvbus PRIVATE $<TARGET_OBJECTS:kvbus_${part}>)
 endforeach()

@@ -25,6 +25,18 @@ TEST(Log, WritesLinesOfItsLevelAndAbove) {
     EXPECT_THAT(text, HasSubstr("error: the disk is gone\n"));
 }
 
+TEST(Log, EscapesWhatWouldBreakALineOrControlATerminal) {
+    const auto logged_as = [](LogFormat format) {
+        set_log_format(format);
+        testing::internal::CaptureStderr();
+        log_warn("certificate Zoë\nforged \x1b[31m \xc2\x9b \xff");
+        set_log_format(LogFormat::text);
+        return testing::internal::GetCapturedStderr();
+    };
+    EXPECT_THAT(logged_as(LogFormat::text), HasSubstr(R"(certificate Zoë\x0aforged \x1b[31m \xc2\x9b \xff)"));
+    EXPECT_THAT(logged_as(LogFormat::zap), HasSubstr(R"(Zoë\u000aforged \u001b[31m \u009b \ufffd"})"));
+}
+
 TEST(Log, LevelsHaveNames) {
     EXPECT_EQ(parse_log_level("debug"), LogLevel::debug);
     EXPECT_EQ(parse_log_level("error"), LogLevel::error);
