@@ -1,5 +1,5 @@
-// One call of Watch, with any number of watches. It takes one request at a time, so that `created` and the
-// answer to a progress request keep their order.
+// One call of Watch, with any number of watches. Its requests are answered in their order. Consecutive
+// watches start together, and any other request waits until they have started.
 //
 // A slow client's watch is stopped, and later restarted from its cursor. Its events wait in the MVCC history.
 // So do those of all other watches while the stream carries a large revision.
@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "etcd/replies/layout.h"
 #include "etcd/services/services.h"
@@ -25,6 +26,8 @@ using WatchId = std::int64_t;
 constexpr WatchId no_watch = -1;  // Refusals and stream-wide progress replies carry this id.
 // Each resumed watch may bring a full batch, so few resume at once, and each batch that fits admits more.
 constexpr int resumed_at_once = 4, resumed_per_batch = 2;
+// So many watches of a stream start together. They share their frames, and so the node's wake-ups.
+constexpr std::size_t starting_max = 256;
 constexpr Duration last_notices_wait_max = std::chrono::seconds{1};
 // Above this, a received batch is dropped and read again.
 constexpr std::size_t unsent_events_max = 16 << 20;
@@ -36,13 +39,19 @@ class WatchStream final : public Handler {
 
     void request(Message& message) override {
         auto& request = static_cast<pb::WatchRequest&>(message);
+        if (!starting_.empty() && !can_join_starting(request)) {
+            deferred_ = std::move(request);
+            return;
+        }
         if (request.has_create_request()) create(std::move(*request.mutable_create_request()));
         if (request.has_progress_request()) ask_for_progress();
         const WatchId id = request.cancel_request().watch_id();
         if (request.has_cancel_request() && watches_.contains(id)) cancel(id, {});
     }
 
-    [[nodiscard]] bool is_ready() const override { return state_ == State::ready && !large_; }
+    [[nodiscard]] bool is_ready() const override {
+        return state_ == State::ready && !large_ && !deferred_ && starting_.size() < starting_max;
+    }
 
     void drained() override {
         if (large_) return large_->advance();
@@ -80,12 +89,11 @@ class WatchStream final : public Handler {
   private:
     enum class State : std::uint8_t {
         ready,             // The stream takes the next request.
-        creating,          // One watch is starting.
         reading_revision,  // A progress request waits for the store's revision.
         catching_up,       // It waits until `behind_` more watches have reached `progress_`.
     };
     enum class WatchState : std::uint8_t {
-        starting,  // No node has accepted the watch yet, and it has no cursor.
+        starting,  // It waits in `starting_`, and has no cursor.
         running,   // Its relay delivers batches.
         paused,    // Its relay is stopped, and it waits in `paused_` or `beyond_progress_`.
     };
@@ -104,6 +112,8 @@ class WatchStream final : public Handler {
         std::optional<WatchCursor> cursor;  // It exists once `created` is sent.
         Revision sent_before;               // The server had sent this revision when the watch was requested.
         bool begins_at_compaction = false;
+        // Set while a starting watch waits for earlier ones, after a node has answered out of turn.
+        std::optional<Revision> retry_from;
         RelayedWatch relay;
         RelayedWatch probe;           // It asks for the store's revision while `relay` waits at a node.
         std::size_t batch_bytes = 0;  // This is the size of the latest batch.
@@ -131,15 +141,28 @@ class WatchStream final : public Handler {
 
     // --- creating and canceling ---
 
-    void create(pb::WatchCreate request) {
-        const std::string open_end(1, '\0');
-        if (request.key().empty()) request.set_key(open_end);
-        if (!request.range_end().empty() && request.range_end() != open_end &&
+    [[nodiscard]] std::optional<std::string_view> refusal_of(const pb::WatchCreate& request) const {
+        if (!request.range_end().empty() && request.range_end() != open_end() &&
             request.range_end() <= request.key())
-            return refuse(errors::empty_watch_range);
-        if (request.start_revision() < 0) return refuse(errors::compacted.text);
+            return errors::empty_watch_range;
+        if (request.start_revision() < 0) return errors::compacted.text;
         if (request.watch_id() != 0 && watches_.contains(request.watch_id()))
-            return refuse(errors::duplicate_watch_id);
+            return errors::duplicate_watch_id;
+        return std::nullopt;
+    }
+
+    // Whatever is answered at once would overtake the answers of the starting watches.
+    [[nodiscard]] bool can_join_starting(const pb::WatchRequest& request) const {
+        const pb::WatchCreate& watch = request.create_request();
+        if (!request.has_create_request() || refusal_of(watch)) return false;
+        if (key_bytes_of(watch) >= wire::short_watch_bytes) return false;  // The account may refuse it.
+        // A watch with a start revision may bring a full batch, as a resumed one does.
+        return watch.start_revision() == 0 || starting_.size() < resumed_at_once;
+    }
+
+    void create(pb::WatchCreate request) {
+        if (request.key().empty()) request.set_key(open_end());
+        if (const auto refusal = refusal_of(request)) return refuse(*refusal);
         if (!account_.add_watch(key_bytes_of(request), call_.gateway().shares.watch_keys))
             return refuse(cancel_reason_of(errors::too_many_requests));
         WatchId id = request.watch_id();
@@ -152,7 +175,7 @@ class WatchStream final : public Handler {
         watch.id = id;
         watch.sent_before = call_.gateway().shared.highest_revision_sent();
         watch.request = std::move(request);
-        transition(state_, State::ready, State::creating);
+        starting_.push_back(id);
         try_from(watch, revision_of(watch.request.start_revision()));
     }
 
@@ -175,9 +198,38 @@ class WatchStream final : public Handler {
         if (batch) {
             take_first(watch, from, *batch);
         } else {
-            take_refusal(watch, batch.error());
+            take_refusal(watch, from, batch.error());
+        }
+        if (!starting_.empty() && watches_.at(starting_.front()).retry_from) retry_starting();
+        take_next_requests();
+    }
+
+    // A request must also wait for a large revision, whose watch it may cancel.
+    void take_next_requests() {
+        if (deferred_ && starting_.empty() && !large_) {
+            pb::WatchRequest next = *std::exchange(deferred_, std::nullopt);
+            request(next);
         }
         call_.take_requests();
+    }
+
+    // Returns whether it is the watch's turn to be answered. Otherwise the node's answer is dropped, since
+    // it may be large and further batches would follow it.
+    [[nodiscard]] bool take_turn(Entry& watch, Revision from) {
+        if (watch.id == starting_.front()) {
+            starting_.erase(starting_.begin());
+            return true;
+        }
+        watch.relay.stop();
+        watch.retry_from = from;
+        return false;
+    }
+
+    void retry_starting() {
+        for (const WatchId id : starting_) {
+            Entry& watch = watches_.at(id);
+            if (const auto from = std::exchange(watch.retry_from, std::nullopt)) try_from(watch, *from);
+        }
     }
 
     // A watch of a future revision begins now, and its cursor drops what is earlier.
@@ -190,25 +242,27 @@ class WatchStream final : public Handler {
         // A node that is behind would deliver writes that were acknowledged before the watch began.
         if (!wanted && begun <= watch.sent_before)
             return try_from(watch, Revision{watch.sent_before.value + 1});
+        if (!take_turn(watch, from)) return;
         confirm(
             watch, begun,
             std::max(watch.sent_before, from && wanted ? batch.header.revision : Revision{begun.value - 1}));
         advance(watch, batch);
     }
 
-    void take_refusal(Entry& watch, const Error& error) {
+    void take_refusal(Entry& watch, Revision from, const Error& error) {
         const Revision wanted = revision_of(watch.request.start_revision());
-        if (error.code == Code::future_revision || (error.code == Code::compacted && !wanted))
-            return try_from(watch, {});
-        if (error.code == Code::compacted) {
-            // etcd lets a watch begin at the compacted revision itself.
-            if (error.first_revision == wanted.value + 1 && !std::exchange(watch.begins_at_compaction, true))
-                return try_from(watch, wanted);
+        const bool is_compacted = error.code == Code::compacted;
+        if (error.code == Code::future_revision || (is_compacted && !wanted)) return try_from(watch, {});
+        // etcd lets a watch begin at the compacted revision itself.
+        if (is_compacted && error.first_revision == wanted.value + 1 &&
+            !std::exchange(watch.begins_at_compaction, true))
+            return try_from(watch, wanted);
+        if (!take_turn(watch, from)) return;
+        if (is_compacted) {
             confirm(watch, wanted, call_.gateway().cluster.header().revision);
             return cancel_as_compacted(watch, error);
         }
         forget(watch.id);
-        transition(state_, State::creating, State::ready);
         refuse(cancel_reason_of(call_.caller().note_refusal(status_of(error))));
     }
 
@@ -218,7 +272,6 @@ class WatchStream final : public Handler {
         auto reply = reply_at<pb::WatchReply>(present);
         reply.set_created(true);
         send(watch.id, std::move(reply));
-        transition(state_, State::creating, State::ready);
     }
 
     void refuse(std::string_view reason) {
@@ -366,7 +419,7 @@ class WatchStream final : public Handler {
         if (failure) end(watch, *failure);
         if (has_arrived) count_down();
         resume(resumed_at_once);
-        call_.take_requests();
+        take_next_requests();
     }
 
     // When a stream is unavailable, clients log in again and resume its watches. An anonymous one loses its
@@ -473,8 +526,10 @@ class WatchStream final : public Handler {
     StreamAccount account_{call_.gateway().shared};
     State state_ = State::ready;
     std::map<WatchId, Entry> watches_;
-    std::deque<WatchId> paused_;           // These resume when the client has read.
-    std::deque<WatchId> beyond_progress_;  // These resume when the progress request is answered.
+    std::vector<WatchId> starting_;             // in the order of their requests
+    std::optional<pb::WatchRequest> deferred_;  // the next request, until `starting_` is empty
+    std::deque<WatchId> paused_;                // These resume when the client has read.
+    std::deque<WatchId> beyond_progress_;       // These resume when the progress request is answered.
     std::unique_ptr<LargeRevision> large_;
     std::vector<pb::WatchReply> after_large_;  // These replies without events wait for its end.
     std::size_t sent_bytes_ = 0;  // This is the size of the latest batch, until the client has read it.
