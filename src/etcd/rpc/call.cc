@@ -124,6 +124,9 @@ void Call::receive(std::string_view piece) {
     // A share that has just shrunk is overdrawn, which is not the fault of a connection that holds little.
     constexpr std::size_t always_held_bytes = 32 << 10;
     if (held_.of_connection() <= always_held_bytes || !held_.is_excessive()) return;
+    // Nor is it the fault of a stream whose waiting requests are smaller than the stream's own state.
+    constexpr std::size_t stream_held_bytes = 4 << 10;
+    if (method_.has_request_stream && held_.amount() <= stream_held_bytes) return;
     // Beyond its first window, a request has had its turn to upload. Refusing those would let none complete.
     const bool has_had_turn = head_.is_grpc && held_.amount() > stream_window_narrow;
     if (!has_had_turn || gateway_.shared.held_bytes.is_in_reserve()) finish(errors::too_many_requests);
@@ -205,9 +208,15 @@ void Call::fail(const Error& error) {
     finish(head_.needs_leader && error.code == Code::unavailable ? errors::no_leader : status_of(error));
 }
 
+// A new Watch stream counts too, because Go's client opens one to resume its established watches.
+bool Call::is_established_stream() const {
+    return method_.open == open_watch || (method_.has_reply_stream && output_.sent_bytes() > 0);
+}
+
 void Call::finish(const Status& status) {
     if (!is_open()) return;
-    const Status sent = caller_.note_refusal(status);
+    const bool must_resume = status == errors::too_many_requests && is_established_stream();
+    const Status sent = must_resume ? errors::stream_overloaded : caller_.note_refusal(status);
     if (output_.is_within_message()) log_.note_broken_reply(sent);
     note_end(sent.code);
     output_.send_status(sent);

@@ -143,6 +143,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     [[nodiscard]] bool takes_requests() const {
         return is_open() && (method_.has_request_stream || !request_bytes_);
     }
+    [[nodiscard]] bool is_established_stream() const;
     void advance();
     void dispatch(std::string_view bytes);
     void note_end_of_requests();

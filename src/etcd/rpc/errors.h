@@ -34,6 +34,8 @@ constexpr KnownError future_revision{out_of_range,
                                      "etcdserver: mvcc: required revision is a future revision"};
 constexpr KnownError no_space{resource_exhausted, "etcdserver: mvcc: database space exceeded"};
 constexpr KnownError too_many_requests{resource_exhausted, "etcdserver: too many requests"};
+// After code 8, Go's client closes a stream's watches for good. After this code, it resumes them.
+constexpr KnownError stream_overloaded{unavailable, "kvbus: too many requests; open the stream again"};
 constexpr KnownError no_leader{unavailable, "etcdserver: no leader"};
 constexpr KnownError timed_out{unavailable, "etcdserver: request timed out"};
 constexpr KnownError past_deadline{deadline_exceeded, "context deadline exceeded"};

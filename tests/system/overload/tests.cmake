@@ -5,7 +5,7 @@ target_link_libraries(overload_load PRIVATE kvbus_client kvbus_base PkgConfig::N
 add_dependencies(tests_system overload_load)
 add_dependencies(tests_system-conditions overload_load)
 
-foreach(part abandoned burst callers interruptions)
+foreach(part abandoned burst callers interruptions streams)
   kvbus_python_test(overload_${part} system -m unittest overload.${part}_test FIXTURES etcd)
 endforeach()
 
