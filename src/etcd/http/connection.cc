@@ -1,8 +1,12 @@
 #include "etcd/http/connection.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 namespace kvbus::etcd {
@@ -13,6 +17,9 @@ using End = Transfer::End;
 constexpr std::size_t turn_bytes = 256 << 10;  // Each direction yields to other connections after so much.
 constexpr std::size_t idle_output_max = 16 << 10;
 constexpr std::string_view http2_start = "PRI ";
+// A client that is still reading its last response sends window updates more often than this.
+constexpr int quiet_ticks_to_close = 2;
+constexpr int lingered_ticks_max = 20;  // for a client that never stops sending
 
 }  // namespace
 
@@ -26,7 +33,7 @@ Connection::~Connection() {
 }
 
 void Connection::shut_down() {
-    should_close_ = !protocol_;
+    should_close_ = !has_begun();
     if (protocol_) protocol_->shut_down();
 }
 
@@ -34,10 +41,34 @@ std::optional<Connection::Interest> Connection::turn() {
     const End reading = should_close_ ? End::closed : read_some();
     if (reading == End::closed || (protocol_ && protocol_->is_broken())) return std::nullopt;
     const End writing = protocol_ ? write_some() : End::needs_readable;
-    if (writing == End::closed || (output_.empty() && protocol_ && protocol_->is_over())) return std::nullopt;
+    if (writing == End::closed) return std::nullopt;
+    if (output_.empty() && protocol_ && protocol_->is_over()) begin_lingering();
+    if (may_close()) return std::nullopt;
     return Interest{.readable = wants_input(),
                     .writable = reading == End::needs_writable || writing == End::needs_writable,
                     .is_due = writing == End::none || (has_unread_input() && reading != End::needs_writable)};
+}
+
+bool Connection::tick() {
+    quiet_ticks_ = std::min(quiet_ticks_ + 1, quiet_ticks_to_close);
+    if (is_lingering_) ++lingered_ticks_;
+    return !may_close();
+}
+
+void Connection::begin_lingering() {
+    protocol_.reset();
+    tls_.reset();
+    shutdown(fd_, SHUT_WR);
+    is_lingering_ = true;
+}
+
+// Most clients close their side first. The kernel gives up on one that acknowledges nothing.
+bool Connection::may_close() const {
+    if (!is_lingering_) return false;
+    if (quiet_ticks_ < quiet_ticks_to_close && lingered_ticks_ < lingered_ticks_max) return false;
+    constexpr int fin_bytes = 1;  // The FIN counts as a byte, and its loss would cost no data.
+    int unacknowledged_bytes = 0;
+    return ioctl(fd_, SIOCOUTQ, &unacknowledged_bytes) != 0 || unacknowledged_bytes <= fin_bytes;
 }
 
 bool Connection::wants_input() const {
@@ -50,7 +81,8 @@ End Connection::read_some() {
         const Transfer read = tls_ ? tls_->read(buffer) : read_socket(fd_, buffer);
         may_read_ = read.may_have_more || read.end == End::needs_writable;
         if (read.end != End::none) return read.end;
-        consume({buffer.data(), read.bytes});
+        quiet_ticks_ = 0;
+        if (!is_lingering_) consume({buffer.data(), read.bytes});
         total += read.bytes;
     }
     return End::none;
@@ -81,6 +113,7 @@ End Connection::write_some() {
             const Transfer sent = tls_ ? tls_->write(rest) : write_socket(fd_, rest);
             if (sent.end != End::none) return sent.end == End::closed ? End::closed : End::needs_writable;
             written_ += sent.bytes;
+            quiet_ticks_ = 0;
         }
         total += std::exchange(written_, 0);
         output_.clear();

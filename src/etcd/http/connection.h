@@ -1,4 +1,7 @@
 // One client's socket, with optional TLS. Its first bytes select the HTTP version. Owned by the loop thread.
+//
+// A connection closes in stages (RFC 9112, 9.6). Any input to a closed socket, such as a window update, would
+// draw a TCP reset, which discards the output that has not arrived yet.
 #pragma once
 
 #include <memory>
@@ -30,12 +33,14 @@ class Connection {
     // Reads and writes a bounded amount. Returns nothing once the connection has ended.
     [[nodiscard]] std::optional<Interest> turn();
     void shut_down();
+    // Call it about four times a second. Returns false once the connection has ended.
+    [[nodiscard]] bool tick();
 
     [[nodiscard]] std::size_t unsent_bytes() const {
         return output_.size() + (protocol_ ? protocol_->unsent_bytes() : 0);
     }
     [[nodiscard]] bool has_unread_input() const { return may_read_ && wants_input(); }
-    [[nodiscard]] bool has_protocol() const { return protocol_ != nullptr; }
+    [[nodiscard]] bool has_begun() const { return protocol_ != nullptr || is_lingering_; }
     [[nodiscard]] const TlsStream* tls() const { return tls_.get(); }
 
   private:
@@ -43,6 +48,8 @@ class Connection {
     [[nodiscard]] Transfer::End read_some();
     [[nodiscard]] Transfer::End write_some();
     void consume(std::string_view bytes);
+    void begin_lingering();
+    [[nodiscard]] bool may_close() const;
 
     int fd_;
     Host host_;
@@ -53,6 +60,9 @@ class Connection {
     std::size_t written_ = 0;
     bool may_read_ = true;
     bool should_close_ = false;
+    bool is_lingering_ = false;  // The output has ended, the protocol is gone, and input is discarded.
+    int quiet_ticks_ = 0;        // since the last input or output
+    int lingered_ticks_ = 0;
 };
 
 }  // namespace kvbus::etcd

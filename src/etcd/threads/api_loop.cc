@@ -127,7 +127,8 @@ void ApiLoop::tick(Instant now) {
     const bool is_migrating = gateway_.is_migrating();
     close_if([&](const Accepted& each) {
         if (now >= drain_by_ || (is_migrating && each.port != PortKind::monitoring)) return true;
-        return now - each.since > silence_max && !each.connection->has_protocol();
+        if (now - each.since > silence_max && !each.connection->has_begun()) return true;
+        return !each.connection->tick();
     });
     close_slow_readers(now);
 }
