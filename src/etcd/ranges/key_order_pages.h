@@ -44,6 +44,8 @@ class KeyOrderPages {
     KeyOrderPages(const Selection& selection, bool wants_sizes);
 
     [[nodiscard]] bool is_done() const { return !pager_; }
+    // If so, a further page has no records, and only settles the summary's `more`.
+    [[nodiscard]] bool has_reached_limit() const { return left_ == 0; }
     [[nodiscard]] PageRequest request() const;
     // If it returns false, discard the result and send the new request.
     [[nodiscard]] bool accept(Result<GetResult>& page);

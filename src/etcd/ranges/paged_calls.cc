@@ -82,6 +82,7 @@ void run_in_pages(Call& call, const std::shared_ptr<const Txn>& txn, void (*unwr
             hold.end();
             return call.fail(done.error());
         }
+        call.caller().note_token_accepted();
         StoreView view{revision_before(*done), done->revision,
                        std::make_shared<std::vector<machine::OwnedSpan>>()};
         const auto reply = std::make_shared<pb::TxnReply>(reply_of(*done));

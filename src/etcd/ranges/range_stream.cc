@@ -1,5 +1,6 @@
 // One call of RangeStream, which needs no sizes: each page is a message. As in etcd, only the last message
-// has the header, `more` and `count`.
+// has the header, `more` and `count`. Kubernetes stops reading at the message that fills its limit, so that
+// message is the last.
 #include <utility>
 #include <vector>
 
@@ -22,6 +23,7 @@ class RangeStream final : public Handler {
           pages_({key, options, {.revision_min = call.gateway().shared.highest_revision_sent()}}, false),
           hold_(call, {key, options.range_end}, options.revision),
           pacer_(call),
+          limit_(options.limit),
           revision_(options.revision) {}
 
     void drained() override {
@@ -30,14 +32,17 @@ class RangeStream final : public Handler {
     }
 
     void tick(Instant now) override {
-        if (pacer_.is_stalled(now)) return end(errors::timed_out);
+        if (pacer_.is_stalled(now) && !pacer_.awaits_client()) return end(errors::timed_out);
         if (pacer_.take_renewal(now)) hold_.renew();
         drained();
     }
 
     void abandoned() override { hold_.end(); }
+    [[nodiscard]] bool delay_stop() override { return true; }
 
   private:
+    [[nodiscard]] bool is_complete() const { return pages_.is_done() || pages_.has_reached_limit(); }
+
     void take(Result<GetResult>& page) {
         record_bytes_ = page && !page->kvs.empty() ? client::memory_of(page->kvs.front()) : 0;
         if (!pacer_.end_page(record_bytes_) || !pages_.accept(page)) return drained();
@@ -49,7 +54,7 @@ class RangeStream final : public Handler {
         call_.admission().note_kept_size(0);
         pacer_.note_output();
         send(page->kvs);
-        if (pages_.is_done()) return end({});
+        if (is_complete()) return end({});
         drained();
     }
 
@@ -64,11 +69,11 @@ class RangeStream final : public Handler {
             bytes += client::memory_of(record);
             *message.mutable_range_response()->add_kvs() = message_of(record);
         }
-        if (pages_.is_done()) {
+        if (is_complete()) {
             pb::RangeReply& last = *message.mutable_range_response();
             last.mutable_header()->set_revision(signed_of(pages_.summary().header.revision));
             call_.output().complete(*last.mutable_header());
-            last.set_more(pages_.summary().more);
+            last.set_more(pages_.is_done() ? pages_.summary().more : pages_.summary().count > limit_);
             last.set_count(static_cast<std::int64_t>(pages_.summary().count));
         }
         call_.send(message);
@@ -83,6 +88,7 @@ class RangeStream final : public Handler {
     KeyOrderPages pages_;
     RevisionHold hold_;
     Pacer pacer_;
+    std::uint64_t limit_;
     Revision revision_;
     std::size_t record_bytes_ = 0;  // This is the size of a recent record.
 };

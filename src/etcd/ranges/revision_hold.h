@@ -34,15 +34,22 @@ class RevisionHold {
     }
     void skip_to(const std::string& key) { paging_.hold_key = key; }
 
-    // `use` does not run if the call has ended.
+    // `use` does not run if the call has ended. The hold must live until then.
     void read(const PageRequest& page, std::size_t bytes, std::function<void(Result<GetResult>&)> use) const {
         wire::RangePaging paging = paging_;
         paging.bytes_max = bytes;
         paging.is_cut = true;
         paging.continues = page.continues;
         paging.with_sizes = page.with_sizes;
+        auto take = [this, page, bytes, use = std::move(use)](Result<GetResult>& result) {
+            if (result) call_.caller().note_token_accepted();
+            if (result || !is_worth_retrying(page, result.error().code)) return use(result);
+            call_.gateway().retries.emplace_back([this, call = call_.shared_from_this(), page, bytes, use] {
+                if (call->is_open()) read(page, bytes, use);
+            });
+        };
         client::read_page(call_.client(), page.key, page.options, std::move(paging),
-                          call_.on_result(std::move(use)));
+                          call_.on_result(std::move(take)));
     }
 
     // A hold that fails to begin shows later, and only if the revision is compacted.
@@ -57,6 +64,15 @@ class RevisionHold {
     }
 
   private:
+    // Go's client cannot recover from an error within a reply, so a reply that has begun outwaits a node that
+    // is busy or away. The Pacer's stall timer bounds that wait.
+    [[nodiscard]] bool is_worth_retrying(const PageRequest& page, Code code) const {
+        if (call_.output().sent_bytes() == 0) return false;
+        // The pager first tries whether a smaller page gets through.
+        if (code == Code::overloaded) return page.options.limit <= 1;
+        return code == Code::unavailable || code == Code::timeout || code == Code::connection;
+    }
+
     void notify(bool ends, Client::OnGet done) const {
         wire::RangePaging paging = paging_;
         paging.only_holds = true;

@@ -41,11 +41,14 @@ class Pacer {
 
     void note_output() { has_output_ = true; }
     [[nodiscard]] bool has_output() const { return has_output_; }
+    // Whether the reply has begun, and its next page waits only until the client has read the previous ones.
+    [[nodiscard]] bool awaits_client() const { return has_output_ && reserved_.amount() == 0; }
 
     // Call these at each tick.
     [[nodiscard]] bool is_stalled(Instant now) { return stall_.has_expired(now); }
+    // A client that has stalled loses its hold, but not its reply: the revision may still be there.
     [[nodiscard]] bool take_renewal(Instant now) {
-        if (now < renewal_) return false;
+        if (is_stalled(now) || now < renewal_) return false;
         renewal_ = now + hold_renewal_interval;
         return true;
     }

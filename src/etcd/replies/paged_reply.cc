@@ -1,5 +1,6 @@
 #include "etcd/replies/paged_reply.h"
 
+#include <algorithm>
 #include <deque>
 #include <utility>
 
@@ -31,7 +32,9 @@ class PagedReply final : public Handler {
     }
 
     void tick(Instant now) override {
-        if (pacer_.is_stalled(now)) return fail(errors::timed_out);
+        // The keys of a sorted range take memory that other clients may need.
+        const bool may_wait = pacer_.awaits_client() && std::ranges::none_of(lists_, &RecordList::is_sorted);
+        if (pacer_.is_stalled(now) && !may_wait) return fail(errors::timed_out);
         if (pacer_.take_renewal(now)) hold_.renew();
         drained();
     }

@@ -47,16 +47,19 @@ void CallIdentity::act_as(const CertificateUsers::Identity& identity) {
     identity_.token = identity.token;
     identity_.is_anonymous = gateway_.options.has_users() && is_anonymous();
     as_caller_ = client::acting_as(is_root() ? *gateway_.root : gateway_.client, identity_, scope_);
-    if (method_.open != nullptr && !identity.token.empty()) {
-        identity_.is_stream = true;
-        on_stream_ = client::acting_as(gateway_.client, identity_, scope_);
-    }
+    if (method_.open != nullptr) note_token_accepted();  // needs_authorization() says where it is checked.
     is_pending_ = needs_authorization();
     if (!is_pending_) return;
     authorize([this] {
         is_pending_ = false;
         call_.take_requests();
     });
+}
+
+void CallIdentity::note_token_accepted() {
+    if (identity_.token.empty() || on_stream_) return;
+    identity_.is_stream = true;
+    on_stream_ = client::acting_as(gateway_.client, identity_, scope_);
 }
 
 Client& CallIdentity::lasting_client() {

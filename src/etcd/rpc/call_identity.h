@@ -17,7 +17,10 @@ class CallIdentity {
     [[nodiscard]] bool is_pending() const { return is_pending_; }
     void check_root_again();  // Cancels the call if its user has lost the role root.
 
-    // Both clients act as the caller. On a stream, only client() keeps working after the token has expired.
+    // A call's token is checked once. After this, client() keeps working when the token has expired.
+    void note_token_accepted();
+
+    // Both clients act as the caller, but only token_client() always needs a valid token.
     [[nodiscard]] Client& client() { return on_stream_ ? *on_stream_ : token_client(); }
     [[nodiscard]] Client& token_client() { return as_caller_ ? *as_caller_ : gateway_.client; }
     // The same caller, for requests whose result is needed after the call has ended.
@@ -60,7 +63,7 @@ class CallIdentity {
     bool is_by_certificate_;   // The certificate names the call's user. identify() may rule that out.
     bool is_pending_ = false;  // while a node identifies or authorizes the caller, and after a refusal
     std::unique_ptr<Client> as_caller_;  // null until the caller is identified
-    std::unique_ptr<Client> on_stream_;  // only for a call of Method::open with a token
+    std::unique_ptr<Client> on_stream_;  // only with a token, after note_token_accepted()
     std::unique_ptr<Client> lasting_;    // null until lasting_client()
 };
 

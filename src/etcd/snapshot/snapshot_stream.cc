@@ -78,6 +78,8 @@ class SnapshotStream final : public Handler {
         if (source_ && stall_.has_expired(now)) call_.finish(errors::timed_out);
     }
 
+    [[nodiscard]] bool delay_stop() override { return source_ != nullptr; }
+
   private:
     Call& call_;
     std::shared_ptr<OpenSnapshot> source_;

@@ -32,10 +32,9 @@ void LargeRevision::advance() {
 }
 
 // A node keeps a revision for some seconds after each answer that ends within it
-// (node/reads/awaited_watches.h). A client that has stalled loses that hold, but not its stream: the revision
-// may still be there.
+// (node/reads/awaited_watches.h).
 void LargeRevision::tick(Instant now) {
-    if (!pacer_.is_stalled(now) && pacer_.take_renewal(now)) {
+    if (pacer_.take_renewal(now)) {
         wire::WatchRequest first_key = request(start_, 1);
         first_key.keys_only = true;
         client::read_events(call_.client(), first_key, [](const Result<client::WatchAnswer>&) {});
