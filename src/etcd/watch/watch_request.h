@@ -3,11 +3,14 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
+#include <string_view>
 #include <vector>
 
 #include <kvbus/watch.h>
 
 #include "etcd/etcd.pb.h"
+#include "etcd/rpc/errors.h"
 
 namespace kvbus::etcd {
 
@@ -33,6 +36,15 @@ namespace kvbus::etcd {
     for (WatchEvent& event : events)
         if (event.kv.mod_revision == compacted) event.previous.reset();
     return events;
+}
+
+// Returns the reason for which etcd cancels such a watch at once.
+[[nodiscard]] inline std::optional<std::string_view> refusal_as_invalid(const pb::WatchCreate& request) {
+    if (!request.range_end().empty() && request.range_end() != open_end() &&
+        request.range_end() <= request.key())
+        return errors::empty_watch_range;
+    if (request.start_revision() < 0) return errors::compacted.text;
+    return std::nullopt;
 }
 
 }  // namespace kvbus::etcd

@@ -8,26 +8,21 @@
 #include <map>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include "etcd/replies/layout.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
 #include "etcd/watch/large_revision.h"
-#include "etcd/watch/relayed_watch.h"
+#include "etcd/watch/start_queue.h"
 #include "etcd/watch/stream_account.h"
-#include "etcd/watch/watch_cursor.h"
 #include "etcd/watch/watch_request.h"
 
 namespace kvbus::etcd {
 namespace {
 
-using WatchId = std::int64_t;
 constexpr WatchId no_watch = -1;  // Refusals and stream-wide progress replies carry this id.
 // Each resumed watch may bring a full batch, so few resume at once, and each batch that fits admits more.
 constexpr int resumed_at_once = 4, resumed_per_batch = 2;
-// So many watches of a stream start together. They share their frames, and so the node's wake-ups.
-constexpr std::size_t starting_max = 256;
 constexpr Duration last_notices_wait_max = std::chrono::seconds{1};
 // Above this, a received batch is dropped and read again.
 constexpr std::size_t unsent_events_max = 16 << 20;
@@ -50,7 +45,7 @@ class WatchStream final : public Handler {
     }
 
     [[nodiscard]] bool is_ready() const override {
-        return state_ == State::ready && !large_ && !deferred_ && starting_.size() < starting_max;
+        return state_ == State::ready && !large_ && !deferred_ && !starting_.is_full();
     }
 
     void drained() override {
@@ -92,33 +87,6 @@ class WatchStream final : public Handler {
         reading_revision,  // A progress request waits for the store's revision.
         catching_up,       // It waits until `behind_` more watches have reached `progress_`.
     };
-    enum class WatchState : std::uint8_t {
-        starting,  // It waits in `starting_`, and has no cursor.
-        running,   // Its relay delivers batches.
-        paused,    // Its relay is stopped, and it waits in `paused_` or `beyond_progress_`.
-    };
-    // The periodic progress notification of one watch.
-    enum class Notice : std::uint8_t {
-        unneeded,    // Events were sent since the last round.
-        next_round,  // It becomes due if no event is sent until then.
-        due,         // It is sent as soon as a node reports that there are no events.
-    };
-
-    struct Entry {
-        WatchId id = 0;
-        WatchState state = WatchState::starting;
-        Notice notice = Notice::next_round;
-        pb::WatchCreate request;
-        std::optional<WatchCursor> cursor;  // It exists once `created` is sent.
-        Revision sent_before;               // The server had sent this revision when the watch was requested.
-        bool begins_at_compaction = false;
-        // Set while a starting watch waits for earlier ones, after a node has answered out of turn.
-        std::optional<Revision> retry_from;
-        RelayedWatch relay;
-        RelayedWatch probe;           // It asks for the store's revision while `relay` waits at a node.
-        std::size_t batch_bytes = 0;  // This is the size of the latest batch.
-        std::optional<Quota::Charge> reserved;  // It reserves memory for the first batch after a pause.
-    };
 
     [[nodiscard]] Duration notice_interval() const { return call_.gateway().options.progress_interval; }
 
@@ -142,10 +110,7 @@ class WatchStream final : public Handler {
     // --- creating and canceling ---
 
     [[nodiscard]] std::optional<std::string_view> refusal_of(const pb::WatchCreate& request) const {
-        if (!request.range_end().empty() && request.range_end() != open_end() &&
-            request.range_end() <= request.key())
-            return errors::empty_watch_range;
-        if (request.start_revision() < 0) return errors::compacted.text;
+        if (const auto invalid = refusal_as_invalid(request)) return invalid;
         if (request.watch_id() != 0 && watches_.contains(request.watch_id()))
             return errors::duplicate_watch_id;
         return std::nullopt;
@@ -171,15 +136,15 @@ class WatchStream final : public Handler {
                 ++next_id_;
             id = next_id_++;
         }
-        Entry& watch = watches_[id];
+        WatchEntry& watch = watches_[id];
         watch.id = id;
         watch.sent_before = call_.gateway().shared.highest_revision_sent();
         watch.request = std::move(request);
-        starting_.push_back(id);
+        starting_.add(id);
         try_from(watch, revision_of(watch.request.start_revision()));
     }
 
-    void try_from(Entry& watch, Revision from) {
+    void try_from(WatchEntry& watch, Revision from) {
         const bool is_new = watch.state == WatchState::starting;
         const RelayedWatch::Start how{.checks_token = is_new,
                                       .resumes = !is_new || watch.begins_at_compaction};
@@ -194,13 +159,14 @@ class WatchStream final : public Handler {
         watch.relay.start(call_, watch.request.key(), watch_options(watch.request, from), how, use, restart);
     }
 
-    void take_while_starting(Entry& watch, Revision from, const Result<FeedBatch>& batch) {
+    void take_while_starting(WatchEntry& watch, Revision from, const Result<FeedBatch>& batch) {
         if (batch) {
             take_first(watch, from, *batch);
         } else {
             take_refusal(watch, from, batch.error());
         }
-        if (!starting_.empty() && watches_.at(starting_.front()).retry_from) retry_starting();
+        for (const StartQueue::Retry& retry : starting_.take_retries())
+            try_from(watches_.at(retry.id), retry.from);
         take_next_requests();
     }
 
@@ -213,27 +179,8 @@ class WatchStream final : public Handler {
         call_.take_requests();
     }
 
-    // Returns whether it is the watch's turn to be answered. Otherwise the node's answer is dropped, since
-    // it may be large and further batches would follow it.
-    [[nodiscard]] bool take_turn(Entry& watch, Revision from) {
-        if (watch.id == starting_.front()) {
-            starting_.erase(starting_.begin());
-            return true;
-        }
-        watch.relay.stop();
-        watch.retry_from = from;
-        return false;
-    }
-
-    void retry_starting() {
-        for (const WatchId id : starting_) {
-            Entry& watch = watches_.at(id);
-            if (const auto from = std::exchange(watch.retry_from, std::nullopt)) try_from(watch, *from);
-        }
-    }
-
     // A watch of a future revision begins now, and its cursor drops what is earlier.
-    void take_first(Entry& watch, Revision from, const FeedBatch& batch) {
+    void take_first(WatchEntry& watch, Revision from, const FeedBatch& batch) {
         const Revision wanted = revision_of(watch.request.start_revision());
         const Revision begun = from                   ? from
                                : batch.events.empty() ? batch.next
@@ -242,14 +189,14 @@ class WatchStream final : public Handler {
         // A node that is behind would deliver writes that were acknowledged before the watch began.
         if (!wanted && begun <= watch.sent_before)
             return try_from(watch, Revision{watch.sent_before.value + 1});
-        if (!take_turn(watch, from)) return;
+        if (!starting_.take_turn(watch.id, from)) return watch.relay.stop();
         confirm(
             watch, begun,
             std::max(watch.sent_before, from && wanted ? batch.header.revision : Revision{begun.value - 1}));
         advance(watch, batch);
     }
 
-    void take_refusal(Entry& watch, Revision from, const Error& error) {
+    void take_refusal(WatchEntry& watch, Revision from, const Error& error) {
         const Revision wanted = revision_of(watch.request.start_revision());
         const bool is_compacted = error.code == Code::compacted;
         if (error.code == Code::future_revision || (is_compacted && !wanted)) return try_from(watch, {});
@@ -257,7 +204,7 @@ class WatchStream final : public Handler {
         if (is_compacted && error.first_revision == wanted.value + 1 &&
             !std::exchange(watch.begins_at_compaction, true))
             return try_from(watch, wanted);
-        if (!take_turn(watch, from)) return;
+        if (!starting_.take_turn(watch.id, from)) return watch.relay.stop();
         if (is_compacted) {
             confirm(watch, wanted, call_.gateway().cluster.header().revision);
             return cancel_as_compacted(watch, error);
@@ -266,7 +213,7 @@ class WatchStream final : public Handler {
         refuse(cancel_reason_of(call_.caller().note_refusal(status_of(error))));
     }
 
-    void confirm(Entry& watch, Revision next, Revision present) {
+    void confirm(WatchEntry& watch, Revision next, Revision present) {
         transition(watch.state, WatchState::starting, WatchState::running);
         watch.cursor.emplace(watch.request, next, present, !call_.is_grpc());
         auto reply = reply_at<pb::WatchReply>(present);
@@ -294,7 +241,7 @@ class WatchStream final : public Handler {
     }
 
     // Clients may resume at the reported revision, so it is never the one that has just failed.
-    void cancel_as_compacted(const Entry& watch, const Error& error) {
+    void cancel_as_compacted(const WatchEntry& watch, const Error& error) {
         pb::WatchReply reply;
         reply.set_compact_revision(
             signed_of(Revision{std::max(error.first_revision - 1, watch.cursor->next().value + 1)}));
@@ -303,7 +250,7 @@ class WatchStream final : public Handler {
 
     // --- events ---
 
-    void pause(Entry& watch, std::deque<WatchId>& queue) {
+    void pause(WatchEntry& watch, std::deque<WatchId>& queue) {
         transition(watch.state, WatchState::running, WatchState::paused);
         watch.relay.stop();
         watch.reserved.reset();
@@ -318,7 +265,7 @@ class WatchStream final : public Handler {
              paused_.pop_front()) {
             const auto found = watches_.find(paused_.front());
             if (found == watches_.end() || found->second.state != WatchState::paused) continue;
-            Entry& watch = found->second;
+            WatchEntry& watch = found->second;
             if (watch.cursor->measured() != nullptr) {
                 begin_large(watch);
                 continue;
@@ -331,7 +278,7 @@ class WatchStream final : public Handler {
         }
     }
 
-    void take(Entry& watch, Revision from, const Result<FeedBatch>& batch) {
+    void take(WatchEntry& watch, Revision from, const Result<FeedBatch>& batch) {
         // Probes advance the cursor but not the feed, so only a refusal of the cursor itself is final.
         if (!batch && batch.error().code == Code::compacted && watch.cursor->next() > from) {
             pause(watch, paused_);
@@ -357,7 +304,7 @@ class WatchStream final : public Handler {
         return !unsent.is_exhausted() || bytes <= reserved + call_.output().piece_bytes();
     }
 
-    void advance(Entry& watch, const FeedBatch& batch) {
+    void advance(WatchEntry& watch, const FeedBatch& batch) {
         const std::size_t reserved = watch.reserved ? watch.reserved->amount() : 0;
         watch.reserved.reset();
         watch.batch_bytes = 0;
@@ -386,7 +333,7 @@ class WatchStream final : public Handler {
     }
 
     // The watch stays paused meanwhile, but in no queue.
-    void begin_large(Entry& watch) {
+    void begin_large(WatchEntry& watch) {
         const Revision revision = watch.cursor->next();
         if (progress_ && revision > progress_) return beyond_progress_.push_back(watch.id);
         WatchOptions options = watch_options(watch.request, revision);
@@ -402,7 +349,7 @@ class WatchStream final : public Handler {
     }
 
     // No message can follow one that is cut short, so the stream ends, and its client resumes.
-    void end_large(Entry& watch, const std::optional<Error>& failure) {
+    void end_large(WatchEntry& watch, const std::optional<Error>& failure) {
         if (failure && large_->has_begun())
             return call_.finish(
                 {GrpcCode::unavailable, "kvbus: a large revision is cut short: " + failure->message});
@@ -424,7 +371,7 @@ class WatchStream final : public Handler {
 
     // When a stream is unavailable, clients log in again and resume its watches. An anonymous one loses its
     // permission when authentication is enabled.
-    void end(const Entry& watch, const Error& error) {
+    void end(const WatchEntry& watch, const Error& error) {
         if (error.code == Code::compacted) return cancel_as_compacted(watch, error);
         call_.caller().note_refusal(status_of(error));
         const bool is_denied = error.code == Code::permission_denied;
@@ -441,7 +388,7 @@ class WatchStream final : public Handler {
     // --- progress ---
 
     // If the probe finds events or a compaction, the watch itself receives them within seconds.
-    void probe_progress(Entry& watch) {
+    void probe_progress(WatchEntry& watch) {
         if (watch.state != WatchState::running || watch.probe.runs() || watch.cursor->is_within_revision())
             return;
         WatchOptions options = watch_options(watch.request, watch.cursor->next());
@@ -459,13 +406,13 @@ class WatchStream final : public Handler {
         watch.probe.ask_once(call_, watch.request.key(), options, use);
     }
 
-    void schedule_notice(Entry& watch) {
+    void schedule_notice(WatchEntry& watch) {
         if (!watch.request.progress_notify() || watch.state == WatchState::starting) return;
         watch.notice = Notice::due;
         probe_progress(watch);
     }
 
-    void send_notice(Entry& watch) {
+    void send_notice(WatchEntry& watch) {
         const Revision reached{watch.cursor->next().value - 1};
         const bool has_begun = signed_of(reached) + 1 >= watch.request.start_revision();
         if (watch.notice != Notice::due || !has_begun || progress_ || call_.output().is_congested()) return;
@@ -478,7 +425,7 @@ class WatchStream final : public Handler {
                                    [](const auto& each) { return each.second.notice == Notice::due; });
     }
 
-    [[nodiscard]] bool is_behind(const Entry& watch) const {
+    [[nodiscard]] bool is_behind(const WatchEntry& watch) const {
         return progress_ && watch.cursor->next() <= progress_;
     }
 
@@ -525,8 +472,8 @@ class WatchStream final : public Handler {
     Call& call_;
     StreamAccount account_{call_.gateway().shared};
     State state_ = State::ready;
-    std::map<WatchId, Entry> watches_;
-    std::vector<WatchId> starting_;             // in the order of their requests
+    std::map<WatchId, WatchEntry> watches_;
+    StartQueue starting_;
     std::optional<pb::WatchRequest> deferred_;  // the next request, until `starting_` is empty
     std::deque<WatchId> paused_;                // These resume when the client has read.
     std::deque<WatchId> beyond_progress_;       // These resume when the progress request is answered.

@@ -127,7 +127,7 @@ class Kvetcd(EtcdCase):
         paused = PausedCalls(self, self.ports["n1"], READS)
         self.nodes["n1"].send_signal(signal.SIGSTOP)
         paused.resume()
-        time.sleep(CALL_SECONDS + 2)
+        time.sleep(CALL_SECONDS + 2)  # The request for the next page must time out.
         self.nodes["n1"].send_signal(signal.SIGCONT)
         paused.assert_all_return(pods)
 
