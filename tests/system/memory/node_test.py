@@ -98,7 +98,7 @@ class Large(MemoryTest):
         self.kill("n3")
         self.env["KVCTL_ENDPOINTS"] = f'{self.urls["n1"]},{self.urls["n2"]}'
         self.eventually("kvctl put leader yes")
-        self.load(10_000, 6000)
+        self.load(35_000, 6000)  # The leader keeps its log for a member that has missed less than half of a snapshot.
         self.sh("kvctl put later yes")
         for node in "n1", "n2":
             self.sh(f"kvctl --endpoints {self.urls[node]} snapshot save {node}.kvb")  # compacts the log
