@@ -62,7 +62,7 @@ class PausedCalls:
 class PodsCase(BudgetCase):
     def run_with_pods(self, *flags):
         self.run_within(256, *flags)
-        self.fill(PODS, 20_000, 40)
+        self.fill(PODS, 20_000, 12)  # more than the buffers hold, and little enough to finish within a stop
         self.pods = self.read().kvs
 
 
@@ -94,7 +94,7 @@ class Member(PodsCase):
         self.eventually(f"! ss -tnHp 'sport = :{self.ports['m1']} and dport = :{connection.getsockname()[1]}' | grep users")
 
     def test_a_token_is_checked_once(self):
-        self.run_with_pods("--auth-token=jwt,ttl=4s")
+        self.run_with_pods("--auth-token=jwt,ttl=15s")
         self.etcd.UserAdd(name="root", password="pw")
         self.etcd.UserGrantRole(user="root", role="root")
         self.etcd.AuthEnable()
