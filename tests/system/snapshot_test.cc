@@ -102,7 +102,10 @@ TEST_F(SnapshotTest, BringsBackANodeThatIsTooFarBehind) {
     for (const int node : {0, 1})
         wait_for_a_short_log(node);
     come_back_without_the_log(2);
-    EXPECT_EQ(status(2).snapshots_installed, 1U);
+    // One from each leader at most: after an election, the new leader's log may begin later.
+    const EndpointStatus returned = status(2);
+    EXPECT_GE(returned.snapshots_installed, 1U);
+    EXPECT_LE(returned.snapshots_installed, returned.leader_changes);
     cluster_.wait_for_agreement();
 
     write_mebibytes(3);
