@@ -92,6 +92,9 @@ std::string metrics_of(const wire::NodeStatus& status, bool is_healthy) {
                    std::ranges::count(status.alarms, type, &Alarm::type));
     add_role(out, status);
     wire::fields(out, status);
+    out.describe(wire::refusals_metric);
+    for (const wire::RefusalCount& each : status.refusals)
+        out.sample(wire::refusals_metric.name, fmt::format("reason=\"{}\"", each.reason), each.total);
     add_histograms(out, status);
     return std::move(out.page.text);
 }

@@ -19,9 +19,8 @@ constexpr unsigned backoff_doublings_max = 16;
 constexpr Duration busy_time =
     std::chrono::seconds{5};  // A node counts as busy for so long after it has shed a write.
 
-// A write with so much time left belongs to a bulk load, which prefers waiting to an early refusal.
 bool can_wait_out_overload(const Call& call, Instant now) {
-    return call.deadline - now >= std::chrono::seconds{15};
+    return call.deadline - now >= patient_timeout_min;
 }
 
 // The node could not do it now, or does not know whether it did; the same request may yet succeed.

@@ -29,9 +29,9 @@ kvbus_library(etcd_tls
   PRIVATE_DEPENDS OpenSSL::SSL)
 
 kvbus_library(etcd
-  SOURCES cluster_view.cc gateway.cc options.cc pages.cc server.cc certificates/certificate_users.cc
+  SOURCES admission/admission.cc cluster_view.cc gateway.cc options.cc pages.cc server.cc certificates/certificate_users.cc
           monitoring/client_table.cc monitoring/health.cc monitoring/metrics.cc monitoring/read_probe.cc http/connection.cc ports.cc rpc/call.cc
-          rpc/call_admission.cc rpc/call_identity.cc rpc/call_log.cc rpc/call_output.cc
+          rpc/call_identity.cc rpc/call_log.cc rpc/call_output.cc
           rpc/codec.cc rpc/errors.cc rpc/methods.cc rpc/router.cc rpc/workers.cc services/auth.cc services/cluster.cc
           services/downgrade.cc services/hashes.cc services/election.cc services/kv.cc services/lease.cc services/login.cc services/maintenance.cc
           services/observer.cc services/translation.cc snapshot/older_nodes.cc snapshot/snapshot_source.cc

@@ -6,7 +6,6 @@
 #include "base/log.h"
 #include "client/extensions.h"
 #include "etcd/rpc/call.h"
-#include "etcd/rpc/errors.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -37,12 +36,21 @@ std::unique_ptr<Client> root_client(const Options& options, client::Hosting host
     return client::make_hosted(root, hosting);
 }
 
+// A copy, since a handler may destroy other calls.
+std::vector<std::shared_ptr<Call>> long_lived_calls_of(Gateway& gateway) {
+    std::vector<std::shared_ptr<Call>> open;
+    for (Call* call : gateway.calls)
+        if (call->is_long_lived()) open.push_back(call->shared_from_this());
+    return open;
+}
+
 }  // namespace
 
 Gateway::Gateway(SharedState& state, const NodeLink& link, Clock clock, std::optional<std::uint64_t> seed)
     : shared(state),
       now(std::move(clock)),
       node(link),
+      admission(shared.quotas, call_timeout(options)),
       owned_client(client::make_hosted(client_options(options, options.gateway_key),
                                        {.has_own_thread = false,
                                         .dial = link.as_gateway,
@@ -52,6 +60,7 @@ Gateway::Gateway(SharedState& state, const NodeLink& link, Clock clock, std::opt
                                  .dial = link.as_root,
                                  .seed = seed,
                                  .is_lossless = options.is_in_process})) {
+    update_credit();
     for (Client* each : {&client, root.get()}) {
         if (each == nullptr || client::loop_of(*each) == nullptr) continue;
         client_loops.push_back(client::loop_of(*each));
@@ -69,7 +78,8 @@ void Gateway::poll_for(PollSet& polled) {
 Instant Gateway::deadline() const {
     // Another thread may free what these wait for.
     constexpr Duration shared_limit_pause = std::chrono::milliseconds{5};
-    const bool awaits_shared_limit = json_calls.waiting() > 0;
+    if (admission.is_due()) return at_once;
+    const bool awaits_shared_limit = admission.json_calls().waiting() > 0;
     Instant first = std::min(
         {tasks.deadline(), batcher.deadline(), renewals.deadline(), native_streams.deadline(now),
          awaits_shared_limit ? now() + shared_limit_pause : never, awaits_node ? now() + node_pause : never});
@@ -79,6 +89,7 @@ Instant Gateway::deadline() const {
 }
 
 void Gateway::receive(Instant time, const PollSet& polled) {
+    iteration_began = time;
     for (client::Driven* loop : client_loops)
         loop->receive(time, polled);
     tasks.run(polled);
@@ -87,17 +98,19 @@ void Gateway::receive(Instant time, const PollSet& polled) {
 
 // The calls of one loop iteration share a frame.
 void Gateway::send(Instant time) {
-    divide_calls();
-    json_calls.admit_waiting([](Call& call) { call.admission().grant_json_slot(); });
-    stream_requests.admit_waiting([](Call& call) { call.admission().admit(); });
+    update_credit();
+    admission.serve();
+    json_calls.set(admission.json_calls().used().calls);
     for (const RenewalBatch::Send& renew : renewals.take_due(time))
         renew();
     awaits_node = false;
-    if (batcher.should_flush(time, admission.waiting(), admission.in_flight())) {
-        const std::uint64_t cost_max =
-            CallBatcher::cost_max(unread_by_node(), has_unread_input, admission.arrived_cost());
-        admission.admit_waiting([](Call& call) { call.admission().admit(); }, cost_max);
-        awaits_node = admission.waiting() > 0 && admission.has_capacity();
+    const admission::Lane& writes = admission.lane(admission::Kind::write);
+    const admission::Lane& reads = admission.lane(admission::Kind::read);
+    if (batcher.should_flush(time, writes.waiting() + reads.waiting(),
+                             writes.used().calls + reads.used().calls)) {
+        admission.serve_calls(CallBatcher::cost_max(unread_by_node(), has_unread_input,
+                                                    writes.arrived_cost() + reads.arrived_cost()));
+        awaits_node = writes.is_due() || reads.is_due();
     }
     for (client::Driven* loop : client_loops)
         loop->send(time);
@@ -110,15 +123,14 @@ std::size_t Gateway::unread_by_node() const {
     return bytes;
 }
 
-void Gateway::divide_calls() {
-    static_assert(2 * admitted_calls_max == all_groups_calls_max);
-    const std::size_t calls_per_group = (all_groups_calls_max - shared.waiting_calls.used()) / 2;
-    admission.limit_calls(calls_per_group);
-    admission.limit_bytes(shares.admitted / options.threads);
-    stream_requests.limit_calls(calls_per_group);
-    const std::size_t json_calls_max = options.streams_max.value_or(UINT32_MAX);
-    json_calls.limit_calls(json_calls_max -
-                           std::min(json_calls_max, shared.json_calls - json_calls.in_flight()));
+void Gateway::update_credit() {
+    const std::size_t in_flight = shares.admitted / options.threads;
+    const std::size_t json_of_others = shared.json_calls.used() - json_calls.amount();
+    admission.set_credit({.writes = std::min<std::uint64_t>(in_flight, shared.write_credit),
+                          .reads = in_flight,
+                          .uploads = shares.held / Quota::scarce_divisor / options.threads,
+                          .json_calls = shared.json_calls.capacity() -
+                                        std::min(shared.json_calls.capacity(), json_of_others)});
 }
 
 bool Gateway::is_migrating() const {
@@ -142,7 +154,7 @@ std::vector<Alarm> Gateway::alarms_with(std::vector<Alarm> of_node) const {
     return of_node;
 }
 
-void Gateway::tick(Instant time) {
+void Gateway::tick(Instant time, std::uint64_t busy_permille) {
     stalls.note_running(time);
     shares = shared.shares();
     if (cluster.state_bytes() + shared.refused_bytes <= options.quota_bytes) shared.refused_bytes = 0;
@@ -153,20 +165,24 @@ void Gateway::tick(Instant time) {
     certificate_users.tick();
     for (const auto& retry : std::exchange(retries, {}))
         retry();
-    for (Call* call : timed_calls)
-        call->check_deadline(time);
-    backlog.tick(time);
-    for (Admission<Call>* each : {&admission, &json_calls})
-        each->shed(time, [](Call& call) { call.finish(errors::too_many_requests); });
-    std::erase_if(long_lived_calls, [](const std::weak_ptr<Call>& call) { return call.expired(); });
-    for (const std::weak_ptr<Call>& long_lived : long_lived_calls)
-        if (const auto call = long_lived.lock()) call->tick(time);
+    recent_refusals = 0;
+    admission.tick(time, busy_permille);
+    shared.overload.note_busy(busy_permille);
+    std::size_t queued = 0;
+    for (Call* call : calls) {
+        call->check_time(time);
+        if (call->ticket().is_waiting()) ++queued;
+    }
+    for (const std::shared_ptr<Call>& call : long_lived_calls_of(*this))
+        call->tick(time);
+    queued_calls.set(queued);
+    shared.overload.tick(time);
 }
 
 void Gateway::end_long_lived_calls() {
     is_stopping = true;
-    for (const std::weak_ptr<Call>& long_lived : long_lived_calls)
-        if (const auto call = long_lived.lock()) call->stop();
+    for (const std::shared_ptr<Call>& call : long_lived_calls_of(*this))
+        call->stop();
 }
 
 }  // namespace kvbus::etcd

@@ -4,7 +4,6 @@
 
 #include <cstddef>
 #include <functional>
-#include <list>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -17,8 +16,6 @@
 #include "etcd/monitoring/read_probe.h"
 #include "etcd/native/native_streams.h"
 #include "etcd/renewal_batch.h"
-#include "etcd/rpc/admission.h"
-#include "etcd/rpc/call_backlog.h"
 #include "etcd/rpc/call_batcher.h"
 #include "etcd/rpc/stall_tracker.h"
 #include "etcd/tasks.h"
@@ -41,7 +38,7 @@ struct Gateway final : client::Driven {
     [[nodiscard]] Instant deadline() const override;
     void receive(Instant time, const PollSet& polled) override;
     void send(Instant time) override;
-    void tick(Instant time);  // Call it once in each tick_interval.
+    void tick(Instant time, std::uint64_t busy_permille = 0);  // Call it once in each tick_interval.
 
     // Whether the cluster follows an etcd, or is empty and meant to.
     [[nodiscard]] bool is_migrating() const;
@@ -53,7 +50,7 @@ struct Gateway final : client::Driven {
     [[nodiscard]] std::vector<Alarm> alarms_with(std::vector<Alarm> of_node) const;
 
     [[nodiscard]] std::size_t unread_by_node() const;  // in bytes; 0 in a separate kvetcd
-    void divide_calls();          // Updates the limits of the groups in limits/shared_limits.h.
+    void update_credit();
     void end_long_lived_calls();  // Ends streams and pending lock calls at a shutdown.
 
     SharedState& shared;
@@ -63,11 +60,12 @@ struct Gateway final : client::Driven {
     BufferShares shares = shared.shares();  // Each tick updates this copy.
     Feeds feeds;
     NativeStreams native_streams;
-    CallBacklog backlog;
-    Admission<Call> admission{admitted_calls_max, admitted_bytes_max};
-    Admission<Call> stream_requests{admitted_calls_max, stream_request_bytes_max};
-    Admission<Call> json_calls{0, SIZE_MAX};
-    std::uint64_t holds = 0;  // It numbers the holds of replies (ranges/revision_hold.h).
+    admission::Admission admission;
+    Quota::Charge json_calls{shared.json_calls};      // this thread's part, as of the last update_credit()
+    Quota::Charge queued_calls{shared.queued_calls};  // the same, as of the last tick
+    std::size_t recent_refusals = 0;                  // since the last tick
+    std::uint64_t holds = 0;    // It numbers the holds of replies (ranges/revision_hold.h).
+    Instant iteration_began{};  // A flood of refusals should not read the clock.
     CallBatcher batcher;
     bool awaits_node = false;       // Calls wait only until the node has read the earlier ones.
     bool has_unread_input = false;  // The loop sets it before each send().
@@ -75,8 +73,7 @@ struct Gateway final : client::Driven {
     LogGate slow_call_gate{std::chrono::seconds{1}};
     LogGate broken_reply_gate{std::chrono::seconds{1}};
     LogGate quota_gate{std::chrono::minutes{1}};
-    std::vector<std::weak_ptr<Call>> long_lived_calls;
-    std::list<Call*> timed_calls;  // These calls have a deadline.
+    std::vector<Call*> calls;  // all that exist, in no order
     bool is_stopping = false;
     Tasks tasks;
     const std::unique_ptr<Client> owned_client;

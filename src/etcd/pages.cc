@@ -44,7 +44,9 @@ std::string metrics_of(const Gateway& gateway) {
          .quota_bytes = gateway.options.quota_bytes,
          .resident_bytes = is_stand_alone ? resident_bytes() : 0,
          .cpu_us = is_stand_alone ? static_cast<std::uint64_t>(to_microseconds(process_cpu_time())) : 0,
-         .certificate = is_stand_alone ? gateway.shared.certificate_expiry.get() : CertificateExpiry{}});
+         .certificate = is_stand_alone ? gateway.shared.certificate_expiry.get() : CertificateExpiry{},
+         .overload = is_stand_alone ? &gateway.shared.overload : nullptr,
+         .queued_calls = gateway.shared.queued_calls.used()});
 }
 
 std::optional<Page> counted_health_page(std::string_view path, std::string_view query,
@@ -62,7 +64,6 @@ class HealthCheck final : public Receiver {
     void receive(std::string_view /*piece*/) override {}
     void end_of_body() override {}
     [[nodiscard]] bool wants_more() const override { return true; }
-    [[nodiscard]] std::size_t held_bytes() const override { return 0; }
     void drained() override {}
     void detach() override { respond_.reset(); }
 

@@ -65,14 +65,8 @@ class Acceptor final : public Server {
     }
     [[nodiscard]] Result<void> result() const override { return result_; }
 
-    [[nodiscard]] ClientTable& clients() override { return shared_.clients; }
+    [[nodiscard]] SharedState& shared() override { return shared_; }
     void set_memory(std::uint64_t bytes) override { memory_ = bytes; }
-    void set_txn_operations_max(std::size_t count) override {
-        shared_.txn_parts_max = wire::limits::txn_parts_with(count);
-    }
-    [[nodiscard]] CertificateExpiry certificate_expiry() const override {
-        return shared_.certificate_expiry.get();
-    }
     void note(LeaderState state) override {
         for (ApiLoop& loop : loops_)
             loop.update_view([state](ClusterView& view) { view.note(state); });

@@ -9,9 +9,9 @@
 
 #include "etcd/certificates/expiry.h"
 #include "etcd/certificates/file_watch.h"
-#include "etcd/monitoring/client_table.h"
 #include "etcd/options.h"
 #include "etcd/threads/node_link.h"
+#include "etcd/threads/shared_state.h"
 
 namespace kvbus::etcd {
 
@@ -45,10 +45,8 @@ class Server {
     // Call it in Phase::ended. Errors: invalid_argument (a key), in_use or io (a port), wrong_cluster.
     [[nodiscard]] virtual Result<void> result() const = 0;
 
-    [[nodiscard]] virtual ClientTable& clients() = 0;
+    [[nodiscard]] virtual SharedState& shared() = 0;
     virtual void set_memory(std::uint64_t bytes) = 0;
-    virtual void set_txn_operations_max(std::size_t count) = 0;
-    [[nodiscard]] virtual CertificateExpiry certificate_expiry() const = 0;
     virtual void note(LeaderState state) = 0;
     virtual void adopt_from_peer_port(int fd) = 0;  // Any thread may call it.
     virtual void reload_certificates() = 0;

@@ -7,7 +7,7 @@ kvbus_library(node SIMULATED
           health/alarms.cc health/full_disk.cc health/monitor.cc health/outage.cc health/foreign_peers.cc
           health/scrubber.cc health/verifier.cc health/resignation.cc health/succession.cc health/clean_stop.cc
           replication/catch_up_pace.cc replication/followers.cc
-          history/revision_times.cc history/recorder.cc history/disk_history.cc clients/clients.cc clients/traffic.cc
+          history/revision_times.cc history/recorder.cc history/disk_history.cc clients/clients.cc clients/load_meter.cc clients/traffic.cc
           membership/membership.cc membership/member_changes.cc membership/member_plan.cc
           membership/members.cc membership/newcomer.cc membership/clone_detector.cc membership/founding_guard.cc
           snapshots/database_files.cc snapshots/snapshots.cc snapshots/holder.cc snapshots/receiver.cc snapshots/taker.cc membership/bootstrap.cc

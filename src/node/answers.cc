@@ -57,6 +57,7 @@ bool is_failure_of_the_cluster(Code code) {
            code == Code::outcome_unknown || code == Code::no_space;
 }
 
+constexpr std::size_t large_reply_bytes_min = 16 << 10;
 // Of answers that are kept until the end of the turn.
 constexpr std::size_t gathered_bytes_max = 1 << 20;
 constexpr std::size_t body_bytes_full = 256 << 10;  // a fuller frame would only make the client wait
@@ -100,11 +101,13 @@ std::string explain_write(Code code, const machine::Machine& machine, const mach
 
 bool Answers::admit_request(const Asker& asker, std::size_t bytes) {
     if (requests_left_ == 0 || bytes > request_bytes_left_) {
-        overloaded(asker, "the member has too many requests under way; try again later");
+        overloaded(asker, "the member has too many requests under way; try again later",
+                   Refusal::node_memory);
         return false;
     }
     if (!shares_.take(asker.by, bytes)) {
-        overloaded(asker, "this user has too many requests under way at the member; try again later");
+        overloaded(asker, "this user has too many requests under way at the member; try again later",
+                   Refusal::node_memory);
         return false;
     }
     --requests_left_;
@@ -113,10 +116,14 @@ bool Answers::admit_request(const Asker& asker, std::size_t bytes) {
 }
 
 bool Answers::admit_reply(const Asker& asker, std::size_t bytes) {
-    if (asker.forwarded_by || port_.has_room(asker.route, bytes)) return true;
+    if (asker.forwarded_by || port_.has_room(asker.route, bytes)) {
+        if (bytes >= large_reply_bytes_min && on_large_reply_) on_large_reply_(asker, bytes);
+        return true;
+    }
     overloaded(
         asker,
-        "too many answers wait for clients that have not read them yet; read those, and try again later");
+        "too many answers wait for clients that have not read them yet; read those, and try again later",
+        Refusal::reply_memory);
     return false;
 }
 
@@ -167,6 +174,11 @@ void Answers::outcome(const Asker& asker, const machine::Outcome& outcome, std::
 }
 
 void Answers::error(const Asker& asker, Code code, std::string_view message, Revision first_revision) {
+    if (code == Code::overloaded) return overloaded(asker, message);
+    send_error(asker, code, message, first_revision);
+}
+
+void Answers::send_error(const Asker& asker, Code code, std::string_view message, Revision first_revision) {
     if (asker.forwarded_by) {
         add_forwarded(asker, {asker.id, {code, {}, 0, {}}, std::string(message)});
     } else if (!asker.is_this_node()) {
@@ -177,9 +189,10 @@ void Answers::error(const Asker& asker, Code code, std::string_view message, Rev
     }
 }
 
-void Answers::overloaded(const Asker& asker, std::string_view message) {
+void Answers::overloaded(const Asker& asker, std::string_view message, Refusal reason) {
     sometimes(Sometimes::request_refused_as_overload);
-    error(asker, Code::overloaded, message);
+    if (on_refusal_) on_refusal_(asker, reason, message);
+    send_error(asker, Code::overloaded, message, {});
 }
 
 void Answers::watch(const Asker& asker, const wire::WatchReplyBuilder& reply, Revision next,

@@ -14,6 +14,7 @@
 
 #include <kvbus/types.h>
 
+#include "base/queues/refusal.h"
 #include "machine/machine.h"
 #include "node/auth/shares.h"
 #include "node/pending.h"
@@ -40,6 +41,14 @@ class Answers {
     using OnDenial = std::function<void(const Asker&, Code, std::string_view message)>;
     void on_denial(OnDenial tell) { on_denial_ = std::move(tell); }
 
+    // Told of each large reply, and of each request that is refused as overloaded.
+    using OnLargeReply = std::function<void(const Asker&, std::size_t bytes)>;
+    using OnRefusal = std::function<void(const Asker&, Refusal, std::string_view message)>;
+    void on_load(OnLargeReply on_large_reply, OnRefusal on_refusal) {
+        on_large_reply_ = std::move(on_large_reply);
+        on_refusal_ = std::move(on_refusal);
+    }
+
     // Counts a request as in flight until release() or fail(). False: there are too many, and it was refused.
     [[nodiscard]] bool admit_request(const Asker& asker, std::size_t bytes);
     void release(const Asker& asker, std::size_t bytes) {
@@ -50,6 +59,10 @@ class Answers {
     void fail(const auto& pending, Code code, std::string_view message) {
         error(pending.asker, code, message);
         release(pending.asker, pending.bytes);
+    }
+    void shed(const PendingWrite& write, Refusal reason, std::string_view message) {
+        overloaded(write.asker, message, reason);
+        release(write.asker, write.bytes);
     }
 
     // What the replies say about this node from now on.
@@ -62,7 +75,7 @@ class Answers {
     // `first_revision` belongs to compacted.
     void error(const Asker& asker, Code code, std::string_view message, Revision first_revision = {});
     void error(const Asker& asker, const Error& why) { error(asker, why.code, why.message); }
-    void overloaded(const Asker& asker, std::string_view message);
+    void overloaded(const Asker& asker, std::string_view message, Refusal reason = Refusal::node_limit);
     // The reply has been admitted.
     void watch(const Asker& asker, const wire::WatchReplyBuilder& reply, Revision next,
                std::uint64_t next_offset = 0);
@@ -107,6 +120,7 @@ class Answers {
         std::string bytes;
     };
     std::string& open(const Route& route);  // to append one reply; valid until the next call
+    void send_error(const Asker& asker, Code code, std::string_view message, Revision first_revision);
     void add_forwarded(const Asker& asker, wire::ForwardedOutcome outcome);
     // Of the answer that was appended last, about. No reply that was opened before is valid any more.
     void appended(std::size_t bytes);
@@ -119,6 +133,8 @@ class Answers {
     std::uint64_t failures_ = 0;
     Shares shares_;
     OnDenial on_denial_;
+    OnLargeReply on_large_reply_;
+    OnRefusal on_refusal_;
     Header header_;
     std::vector<Body> bodies_;
     std::unordered_map<std::string_view, std::size_t> open_;  // by address: the body that still takes replies

@@ -115,6 +115,7 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
         } else if (is_ours || is_about_the_node(request)) {
             const auto encoded = body.substr(body.size() - bytes_left, bytes_left - reader.bytes_left());
             asker.ticket = tickets.add(request, asker.type, asker.by, encoded.size());
+            node.clients.note_request(now, asker, request, encoded.size());
             node.take(now, std::move(asker), request, encoded);
         } else {
             node.refuse(
@@ -186,6 +187,8 @@ void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Requ
         [&](wire::StatusRequest&) {
             wire::NodeStatus own = status(now);
             if (!may_see_hash(asker)) own.state_hash = own.records_hash = 0;
+            if (check_rule(asker, wire::access_rule_of(wire::RequestType::connections)))
+                clients.add_load_shares(now, own);
             if (asker.route.key() == wire::joiner_socket) own = status_for_peer_port(own, replica.core);
             answers.reply(asker, wire::append_status_reply, own);
         },

@@ -151,6 +151,12 @@ struct FinalState {
     LogPosition position;
 };
 
+// What a gateway in this process should have in flight, in bytes with request_overhead_cost for each write.
+struct WriteCredit {
+    std::uint64_t window = 0;  // for each of its threads: enough to keep the cluster busy
+    std::uint64_t memory = 0;  // for all threads together: what the node queues without a refusal
+};
+
 struct Ports {
     Transport& transport;
     Disk& disk;
@@ -190,6 +196,7 @@ class Node {
 
     // `clients` must stay valid for as long as the node is used.
     void set_api_clients(ApiClients* clients);
+    [[nodiscard]] WriteCredit write_credit(Instant now) const;
 
     // Takes request_timeout, disk_free_bytes_min, memory_limit_bytes, memory, history_age_min,
     // machine.history, snapshots, txn_operations_max, held_level, leader_priority and settings from there.

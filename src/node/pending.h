@@ -57,6 +57,7 @@ struct PendingWrite {
 struct HeldWrite {
     wire::OwnedCommand command;
     PendingWrite write;
+    Instant queued{};  // when it joined the queue of Writes
 };
 
 // Requests of one connection share a flow. All those that one member forwards count as one host's.

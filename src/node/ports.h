@@ -17,6 +17,10 @@
 #include "raft/core.h"
 #include "wire/snapshot.h"
 
+namespace kvbus {
+class OverloadLog;
+}
+
 namespace kvbus::node {
 
 // Where a frame came from, and where an answer to a client goes.
@@ -155,6 +159,8 @@ class ApiClients {
     virtual ~ApiClients() = default;
     [[nodiscard]] virtual std::size_t count() const = 0;
     [[nodiscard]] virtual std::vector<ClientConnection> list(Instant now) const = 0;
+    [[nodiscard]] virtual std::uint64_t queued_calls() const = 0;
+    [[nodiscard]] virtual const OverloadLog& overload() const = 0;
     virtual void note_user(std::uint32_t connection, std::string_view name) = 0;  // of its latest token
     // Returns the client's address, or nothing if there is no such connection.
     [[nodiscard]] virtual std::optional<std::string> close(std::uint64_t connection) = 0;

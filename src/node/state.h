@@ -123,9 +123,20 @@ struct Node::State {
     Snapshots snapshots;
     Reads reads{config, replica, alarms, restrictions, snapshots, logins, lease_times, answers, counters};
     MemoryGovernor memory{config, replica, ports, alarms, reads, answers};
-    Writes writes{
-        config,  replica, membership.members(), alarms,          full_disk, reads, gate, audit, peers,
-        answers, clock,   delegated_leases,     followers.pace()};
+    Writes writes{config,
+                  replica,
+                  membership.members(),
+                  alarms,
+                  full_disk,
+                  reads,
+                  gate,
+                  audit,
+                  peers,
+                  answers,
+                  clock,
+                  delegated_leases,
+                  followers.pace(),
+                  clients.overload()};
 
     DiskHistory disk_history{config, replica, restrictions, answers, [this] { return status(last_turn); }};
 

@@ -30,6 +30,8 @@ wire::NodeStatus Node::State::status(Instant now) const {
     status.watches = reads.watches().size();
     status.campaigns = reads.lock_queues().size();
     status.proposals = writes.proposed();
+    status.queued_calls = writes.queued();
+    clients.add_overload_figures(status);
     status.requests = traffic.latencies();
     status.requests_slow = traffic.slow_requests();
     status.requests_failed = answers.failures();
@@ -136,6 +138,9 @@ wire::NodeStatus Node::status(Instant now) const {
     wire::NodeStatus status = state_->status(now);
     status.header = state_->answers.header();
     return status;
+}
+WriteCredit Node::write_credit(Instant now) const {
+    return state_->writes.credit(now);
 }
 std::vector<Alarm> Node::alarms(Instant now) const {
     return state_->alarms.list(now);

@@ -11,6 +11,7 @@
 #include <kvbus/status.h>
 #include <kvbus/types.h>
 
+#include "base/queues/backlog_limit.h"
 #include "machine/migration/step.h"
 #include "machine/operation_counts.h"
 #include "wire/witness_report.h"
@@ -26,6 +27,24 @@ struct LinkStatus {
     Latencies round_trips{};          // Greetings measure these.
     std::vector<Alarm> alarms{};      // The peer's last greeting has listed these.
 };
+
+struct RefusalCount {
+    std::string reason;  // a label of base/queues/refusal.h
+    std::uint64_t total = 0;
+    std::uint64_t recent = 0;  // in the last five to ten seconds
+};
+
+// What one client asks of a member, or all clients of one key prefix. The bytes include large replies.
+struct LoadShare {
+    std::string name;
+    std::uint64_t calls_per_second = 0;
+    std::uint64_t bytes_per_second = 0;
+
+    [[nodiscard]] std::uint64_t cost() const {
+        return calls_per_second * request_overhead_cost + bytes_per_second;
+    }
+};
+constexpr std::size_t load_shares_max = 16;
 
 // Unlike the other alarms, this one only warns: the member that has it refuses no work.
 constexpr std::string_view witness_alarm = "WITNESS";
@@ -81,6 +100,12 @@ struct NodeStatus : EndpointStatus {
     WitnessReport witness_report{};
     std::uint64_t slows_writes = 0;
     std::string slows_writes_for{};
+    // These include etcd's API in the node's process.
+    std::uint64_t queued_calls = 0;
+    std::uint64_t queue_wait_us = 0;
+    std::uint64_t api_busy_permille = 0;
+    std::vector<RefusalCount> refusals{};
+    std::vector<LoadShare> load_by_client{}, load_by_prefix{};  // only for root
     std::vector<Member> members{};  // Only the status page uses it. It is not sent.
 
     [[nodiscard]] bool is_witness(NodeId member) const { return std::ranges::count(witnesses, member) > 0; }

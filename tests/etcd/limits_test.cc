@@ -21,14 +21,15 @@ std::string copies_of(const std::string& part, std::size_t count) {
 
 TEST(Quota, GreedyConnectionsLeaveRoomAndGiveAllBack) {
     Quota quota(4000);
+    std::list<std::size_t> accounts;
     std::list<Quota::Charge> charges;
     for (int connection = 0; connection < 30; ++connection) {
-        const auto account = std::make_shared<std::size_t>();
+        std::size_t& account = accounts.emplace_back();
         do {
             charges.emplace_back(quota, account).set(1);
         } while (!charges.back().is_excessive());
         charges.pop_back();
-        EXPECT_GE(*account, connection == 0 ? 3000U : 10U);
+        EXPECT_GE(account, connection == 0 ? 3000U : 10U);
     }
     EXPECT_LT(quota.used(), 4000U);
     charges.clear();

@@ -34,7 +34,6 @@ class MessageEcho final : public Receiver {
         responder_->end(messages_.error().value_or(Status{}));
     }
     [[nodiscard]] bool wants_more() const override { return true; }
-    [[nodiscard]] std::size_t held_bytes() const override { return messages_.held_bytes(); }
     void drained() override {}
     void detach() override { responder_ = nullptr; }
 

@@ -28,6 +28,7 @@ long_proofs=(
     'env -C ../tests/system KVBUS_TEST_MEMBERS=4 /usr/bin/python3 -B -m unittest overload.recovery_test'
     'env -C ../tests/system KVBUS_TEST_MEMBERS=2 KVBUS_TEST_KILLS=7 /usr/bin/python3 -B -m unittest overload.failover_test'
     'env -C ../tests/system KVBUS_TEST_MEMBERS=4 KVBUS_TEST_KILLS=7 /usr/bin/python3 -B -m unittest overload.failover_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m overload.grid'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest catch_up.distance_test.BesideEtcd'
     'env -C ../tests/system KVBUS_TEST_CUTS=167 /usr/bin/python3 -B -m unittest integrity.power_cuts_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest integrity.large_state'
@@ -123,7 +124,7 @@ long_tests() {
     configure release -DKVBUS_TESTS=ON
     build release all
     [[ ${chosen[*]} != *large_member* ]] || run_command tools/comparison/prepare etcd
-    [[ ${chosen[*]} != *catch_up* ]] || run_command tools/comparison/fetch_reference_etcd build/reference-etcd
+    [[ ! ${chosen[*]} =~ catch_up|overload.grid ]] || run_command tools/comparison/fetch_reference_etcd build/reference-etcd
     [[ ${chosen[*]} != *overload* ]] || run_command tools/comparison/prepare disks
     if [[ ${chosen[*]} =~ releases|renewal|systemd ]]; then
         install_packages "${packages_of_older_release[@]}"

@@ -15,15 +15,23 @@ namespace kvbus {
 // What a request costs beside its bytes, in memory and in processor time.
 constexpr std::uint64_t request_overhead_cost = 1 << 10;
 
+// A call with so much time left belongs to a bulk load, which prefers waiting to an early refusal.
+constexpr Duration patient_timeout_min = std::chrono::seconds{15};
+
 class BacklogLimit {
   public:
-    static constexpr std::uint64_t burst_seconds = 4;
+    static constexpr std::uint64_t burst_seconds = 7;  // what etcd allows a request
     // This applies in a lasting overload. It is worked off within 5 s beside a load of 75 %.
     static constexpr std::uint64_t overload_seconds = 1;
+    // Callers that repeat refused work would keep the short limit up, so an overload has to be proved anew.
+    static constexpr Duration overload_time_max = std::chrono::seconds{20};
 
     void note_served(std::uint64_t cost) { rate_.note_served(cost); }
     // Call it when work is refused between the calls of queue_max(), which would hide a lasting overload.
-    void note_excess(Instant now) { overloaded_until_ = now + period; }
+    void note_excess(Instant now) {
+        if (now > overloaded_until_) overload_began_ = now;
+        overloaded_until_ = std::min(now + period, overload_began_ + overload_time_max);
+    }
     // The short queue of a lasting overload runs empty now and then, which does not end the overload.
     void note_empty(Instant now) {
         if (now > overloaded_until_) *this = {};
@@ -49,6 +57,7 @@ class BacklogLimit {
     static constexpr Duration period = std::chrono::seconds{1};
 
     ServiceRate rate_{period};
+    Instant overload_began_{};
     Instant overloaded_until_{};
 };
 

@@ -27,7 +27,19 @@ struct Flow {
 
 template <class Item>
 class FairQueue {
+    struct Entry {
+        Item item;
+        std::uint64_t cost = 0;
+        std::uint64_t arrival = 0;
+    };
+
   public:
+    // It is valid until its item leaves the queue.
+    struct Position {
+        Flow flow;
+        typename std::list<Entry>::iterator entry;
+    };
+
     static constexpr std::uint64_t turn_cost = 8 << 10;  // the credit that a host or a flow gets in a round
 
     [[nodiscard]] bool empty() const { return size_ == 0; }
@@ -35,12 +47,20 @@ class FairQueue {
     [[nodiscard]] std::uint64_t cost() const { return cost_; }
     [[nodiscard]] bool has_host(std::uint64_t host) const { return hosts_.members.contains(host); }
 
-    void push(Flow flow, std::uint64_t cost, Item item) {
+    Position push(Flow flow, std::uint64_t cost, Item item) {
         Items& items = hosts_.join(flow.host).join(flow.id);
         items.entries.push_back({std::move(item), cost, ++arrivals_});
         items.cost += cost;
         cost_ += cost;
         ++size_;
+        return {flow, std::prev(items.entries.end())};
+    }
+
+    void erase(const Position& position) {
+        Round<Items>& flows = hosts_.members.at(position.flow.host).queue;
+        release(flows.members.at(position.flow.id).queue.take(position.entry));
+        flows.remove_if_empty(position.flow.id);
+        hosts_.remove_if_empty(position.flow.host);
     }
 
     [[nodiscard]] Item pop() {
@@ -84,12 +104,6 @@ class FairQueue {
     }
 
   private:
-    struct Entry {
-        Item item;
-        std::uint64_t cost = 0;
-        std::uint64_t arrival = 0;
-    };
-
     struct Items {
         std::list<Entry> entries;
         std::uint64_t cost = 0;
@@ -109,12 +123,14 @@ class FairQueue {
     // Each member is in exactly one of the two rings.
     template <class Queue>
     struct Round {
+        static constexpr std::size_t newcomers = 0, regulars = 1;
+
         struct Member {
             Queue queue;
             std::uint64_t credit = turn_cost;
+            std::size_t ring = newcomers;
+            std::list<std::uint64_t>::iterator place;  // in that ring
         };
-
-        static constexpr std::size_t newcomers = 0, regulars = 1;
 
         std::map<std::uint64_t, Member> members;
         std::array<std::list<std::uint64_t>, 2> rings;
@@ -124,7 +140,7 @@ class FairQueue {
 
         Queue& join(std::uint64_t key) {
             const auto [member, is_new] = members.try_emplace(key);
-            if (is_new) rings[newcomers].push_back(key);
+            if (is_new) member->second.place = rings[newcomers].insert(rings[newcomers].end(), key);
             return member->second.queue;
         }
 
@@ -137,6 +153,7 @@ class FairQueue {
                 if (cost <= first.credit) return cost;
                 const bool is_unused_first_turn = ring == newcomers && first.credit == turn_cost;
                 first.credit += turn_cost;
+                first.ring = regulars;
                 rings[regulars].splice(rings[regulars].end(), rings[ring], rings[ring].begin());
                 if (!is_unused_first_turn) ring ^= 1;
             }
@@ -153,6 +170,13 @@ class FairQueue {
                 ring ^= 1;
             }
             return entry;
+        }
+
+        void remove_if_empty(std::uint64_t key) {
+            const auto member = members.find(key);
+            if (!member->second.queue.empty()) return;
+            rings[member->second.ring].erase(member->second.place);
+            members.erase(member);
         }
 
         void remove_empty() {

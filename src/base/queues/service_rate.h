@@ -13,9 +13,11 @@ namespace kvbus {
 
 class ServiceRate {
   public:
-    explicit ServiceRate(Duration period) : period_(period) {}
+    // A quarter of the period is enough if `sample_min` has been served in it.
+    explicit ServiceRate(Duration period, std::uint64_t sample_min = UINT64_MAX)
+        : period_(period), sample_min_(sample_min) {}
 
-    void reset() { *this = ServiceRate(period_); }
+    void reset() { *this = ServiceRate(period_, sample_min_); }
     void note_served(std::uint64_t cost) { served_ += cost; }
     [[nodiscard]] std::uint64_t per_second() const { return rate_; }  // 0 until the rate has been steady
 
@@ -25,7 +27,7 @@ class ServiceRate {
             period_start_ = now;
             served_ = 0;
         }
-        if (now - period_start_ < period_) return;
+        if (now - period_start_ < (served_ >= sample_min_ ? period_ / 4 : period_)) return;
         const auto milliseconds = static_cast<std::uint64_t>(to_milliseconds(now - period_start_));
         const std::uint64_t latest = std::exchange(served_, 0) * 1000 / milliseconds;
         const std::uint64_t previous = std::exchange(latest_rate_, latest);
@@ -36,6 +38,7 @@ class ServiceRate {
 
   private:
     Duration period_;
+    std::uint64_t sample_min_;
 
     Instant period_start_ = never;
     std::uint64_t served_ = 0;  // in this period

@@ -36,9 +36,11 @@ std::optional<std::string_view> MessageReader::front() const {
     return bytes_.view().substr(0, end_).substr(is_grpc_ ? grpc_prefix_bytes : 0);
 }
 
-std::size_t MessageReader::first_bytes_max() const {
-    if (!is_grpc_ || bytes_.size() < grpc_prefix_bytes) return bytes_max_;
-    return wire::load_big_endian<std::uint32_t>(bytes_.view().data() + 1);
+std::size_t MessageReader::first_bytes_max(std::size_t small_bytes) const {
+    if (end_ > 0) return end_;
+    if (is_grpc_ && bytes_.size() >= grpc_prefix_bytes)
+        return grpc_prefix_bytes + wire::load_big_endian<std::uint32_t>(bytes_.view().data() + 1);
+    return bytes_.size() <= small_bytes ? bytes_.size() : bytes_max_;
 }
 
 void MessageReader::find_end() {

@@ -28,7 +28,12 @@ class MessageReader {
     [[nodiscard]] const std::optional<Status>& error() const { return error_; }
     [[nodiscard]] std::size_t held_bytes() const { return bytes_.size(); }
 
-    [[nodiscard]] std::size_t first_bytes_max() const;  // Only gRPC tells the size of a message beforehand.
+    // An upper bound on the size of the first message, or its size so far if that is at most `small_bytes`.
+    // Only gRPC tells the size beforehand.
+    [[nodiscard]] std::size_t first_bytes_max(std::size_t small_bytes = 0) const;
+    [[nodiscard]] std::size_t missing_bytes_max() const {
+        return end_ > 0 ? 0 : first_bytes_max() - bytes_.size();
+    }
 
   private:
     struct JsonScan {

@@ -15,15 +15,11 @@
 
 #include "etcd/http/status.h"
 #include "etcd/limits/quota.h"
-#include "etcd/limits/upload_queue.h"
 
 namespace kvbus::etcd {
 
 constexpr std::size_t stream_unsent_max = 1 << 20;  // A response with more unsent bytes is congested.
 constexpr std::uint32_t usual_streams_max = 4096;   // Java's client opens a stream for each watch.
-
-// While memory is scarce, a client of HTTP/2 may send this much of a request before it has its turn.
-constexpr std::uint32_t stream_window_narrow = 65'535;
 
 struct RequestHead {
     std::string method;
@@ -73,18 +69,10 @@ class Receiver {
     virtual void end_of_body() = 0;
     // Returning false applies flow control. Bytes that the client has already sent still arrive.
     [[nodiscard]] virtual bool wants_more() const = 0;
-    [[nodiscard]] virtual std::size_t held_bytes() const = 0;
-    // An upper bound on the size of the message that is arriving.
-    [[nodiscard]] virtual std::size_t message_bytes_max() const { return held_bytes(); }
+    // The rest of the message that is arriving, once that may be sent whole.
+    [[nodiscard]] virtual std::size_t granted_bytes() const { return 0; }
     virtual void drained() = 0;
     virtual void detach() = 0;  // The response is sent or the client has left. The Responder is invalid now.
-};
-
-// The memory that a connection shares with all others.
-struct SharedBuffers {
-    const Quota& requests;
-    const Quota& unsent;
-    UploadQueue uploads{};
 };
 
 // What a protocol needs of its connection.
@@ -93,12 +81,14 @@ struct Host {
     std::function<std::shared_ptr<Receiver>(RequestHead, Responder&)> route;
     std::function<void()> wake;  // It schedules a call of produce().
     std::uint32_t streams_max = usual_streams_max;
-    SharedBuffers* buffers = nullptr;  // It may be null.
+    // The memory that the connection shares with all others. Both may be null.
+    const Quota* requests = nullptr;
+    const Quota* unsent = nullptr;
+    std::function<bool()> holds_back{};  // If so, a client of HTTP/2 may send little of each new request.
     // HTTP/2 asks before route(), and resets the stream of a dropped request (http2_intake.h).
     std::function<bool(const RequestHead&)> drops{};
 
-    [[nodiscard]] bool is_input_scarce() const { return buffers != nullptr && buffers->requests.is_scarce(); }
-    [[nodiscard]] bool is_output_scarce() const { return buffers != nullptr && buffers->unsent.is_scarce(); }
+    [[nodiscard]] bool is_output_scarce() const { return unsent != nullptr && unsent->is_scarce(); }
 };
 
 // The server's side of one connection.

@@ -10,6 +10,7 @@
 #include <nghttp2/nghttp2.h>
 
 #include "base/check.h"
+#include "etcd/admission/constants.h"
 #include "etcd/http/byte_queue.h"
 #include "etcd/http/http.h"
 #include "etcd/http/http2_intake.h"
@@ -17,16 +18,11 @@
 namespace kvbus::etcd {
 namespace {
 
-// Streams get window updates while their connection buffers less than this.
-constexpr std::size_t connection_held_max = 16 << 20;
-// The gap between these two thresholds keeps the window size from flapping.
-constexpr std::size_t narrow_from_bytes = connection_held_max / 2;
-constexpr std::size_t widen_below_bytes = connection_held_max / 8;
-// With the wide window a large value takes one round trip. A connection that buffers many bytes gets narrow
-// windows, so that it does not hold a part of every message.
+// With the wide window a large value takes one round trip. With the narrow one, it waits at the client.
 constexpr std::uint32_t stream_window_wide = 2 << 20;
-static_assert(stream_window_narrow == NGHTTP2_INITIAL_WINDOW_SIZE);
-constexpr std::size_t window_update_min = 32 << 10;
+constexpr std::uint32_t stream_window_narrow = admission::free_message_bytes;
+constexpr std::uint32_t wide_update_min = 32 << 10;
+constexpr std::size_t connection_window_max = 2 * admission::connection_upload_bytes;
 // Above these limits, each stream with unsent bytes is congested.
 constexpr std::size_t connection_unsent_max = 16 << 20;
 constexpr std::size_t scarce_connection_unsent_max = 16 << 10;
@@ -56,9 +52,9 @@ std::string percent_encoded(std::string_view text) {
 // A client can send this much before it learns that memory is scarce, and many clients may do so at once.
 std::int32_t connection_window_of(const Host& host) {
     constexpr std::size_t simultaneous_bursts = 64, window_min = NGHTTP2_INITIAL_CONNECTION_WINDOW_SIZE;
-    if (host.buffers == nullptr) return connection_held_max;
+    if (host.requests == nullptr) return connection_window_max;
     return static_cast<std::int32_t>(
-        std::clamp(host.buffers->requests.capacity() / simultaneous_bursts, window_min, connection_held_max));
+        std::clamp(host.requests->capacity() / simultaneous_bursts, window_min, connection_window_max));
 }
 
 // What the streams of a connection share.
@@ -66,6 +62,7 @@ struct Multiplex {
     Host host;
     nghttp2_session* session = nullptr;
     std::size_t unsent = 0;
+    std::vector<std::int32_t> resumed{};  // These streams may be owed a window update.
     std::vector<std::int32_t> drained{};  // These streams are owed a call of Receiver::drained().
 };
 
@@ -111,12 +108,37 @@ class Http2Stream final : public Responder {
         return is_drain_awaited_ = true;
     }
     [[nodiscard]] std::size_t unsent_on_connection() const override { return shared_.unsent; }
-    void resume_reading() override { shared_.host.wake(); }
+    void resume_reading() override {
+        if (is_request_complete_) return;
+        if (!std::exchange(is_resumed_, true)) shared_.resumed.push_back(id_);
+        shared_.host.wake();
+    }
 
-    [[nodiscard]] std::size_t held_bytes() const { return receiver ? receiver->held_bytes() : 0; }
+    void receive(std::string_view piece) {
+        used_window_ += std::ssize(piece);
+        if (receiver) receiver->receive(piece);
+        if (used_window_ > 0 && !std::exchange(is_resumed_, true)) shared_.resumed.push_back(id_);
+    }
+
+    void end_request() {
+        is_request_complete_ = true;
+        if (receiver) receiver->end_of_body();
+    }
+
+    // Whatever the size of the window is or becomes, it then has space for the granted bytes.
+    void open_window(bool is_narrow) {
+        is_resumed_ = false;
+        if (is_request_complete_) return;
+        if (receiver && !receiver->wants_more()) return;
+        const auto granted = static_cast<std::ptrdiff_t>(receiver ? receiver->granted_bytes() : 0);
+        const std::ptrdiff_t increment = used_window_ + granted;
+        if (increment < (is_narrow ? stream_window_narrow / 2 : wide_update_min)) return;
+        used_window_ = -granted;
+        nghttp2_submit_window_update(shared_.session, NGHTTP2_FLAG_NONE, id_,
+                                     static_cast<std::int32_t>(increment));
+    }
 
     std::shared_ptr<Receiver> receiver;
-    std::size_t window_used = 0;
 
   private:
     void submit_head(int status, Content content) {
@@ -172,6 +194,9 @@ class Http2Stream final : public Responder {
     std::int32_t id_;
     ByteQueue output_;
     Status status_;
+    std::ptrdiff_t used_window_ = 0;  // bytes received, less the increments; negative after a grant
+    bool is_resumed_ = false;         // It is in Multiplex::resumed.
+    bool is_request_complete_ = false;
     bool has_head_ = false;
     bool is_grpc_ = false;
     bool is_ended_ = false;
@@ -201,7 +226,7 @@ class Http2 final : public Protocol {
         nghttp2_option_del(options);
         const std::array<nghttp2_settings_entry, 2> settings{
             {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, shared_.host.streams_max},
-             {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, stream_window_wide}}};
+             {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, stream_window()}}};
         nghttp2_submit_settings(shared_.session, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
         nghttp2_session_set_local_window_size(shared_.session, NGHTTP2_FLAG_NONE, 0,
                                               connection_window_of(shared_.host));
@@ -217,7 +242,10 @@ class Http2 final : public Protocol {
     }
 
     void produce(std::string& out, std::size_t bytes) override {
-        if (!starved_.empty() || is_narrow_ || upload_) open_windows();
+        if (holds_back() != is_narrow_) change_windows();
+        for (const std::int32_t id : shared_.resumed)
+            if (Http2Stream* stream = find(id)) stream->open_window(is_narrow_);
+        shared_.resumed.clear();
         if (unconsumed_ > 0 && !awaits_narrowing())
             nghttp2_session_consume_connection(shared_.session, std::exchange(unconsumed_, 0));
         while (!is_broken_ && out.size() < bytes) {
@@ -244,8 +272,7 @@ class Http2 final : public Protocol {
     // Go's client stops reading while it cannot write, so both sides would wait for ever if this one did too.
     // When the memory for output runs out, the slowest readers are disconnected.
     [[nodiscard]] bool wants_input(bool is_output_blocked) const override {
-        return !is_output_blocked || shared_.host.buffers == nullptr ||
-               !shared_.host.buffers->unsent.is_exhausted();
+        return !is_output_blocked || shared_.host.unsent == nullptr || !shared_.host.unsent->is_exhausted();
     }
     [[nodiscard]] bool is_broken() const override {
         return is_broken_ || unsent_control_bytes() > unsent_control_max;
@@ -288,12 +315,8 @@ class Http2 final : public Protocol {
     static int on_data(nghttp2_session*, std::uint8_t, std::int32_t id, const std::uint8_t* data,
                        std::size_t size, void* self) {
         of(self).unconsumed_ += size;
-        Http2Stream* stream = of(self).find(id);
-        if (stream == nullptr) return 0;
-        const bool was_starved = stream->window_used >= window_update_min;
-        stream->window_used += size;
-        if (!was_starved && stream->window_used >= window_update_min) of(self).starved_.push_back(id);
-        if (stream->receiver) stream->receiver->receive({reinterpret_cast<const char*>(data), size});
+        if (Http2Stream* stream = of(self).find(id))
+            stream->receive({reinterpret_cast<const char*>(data), size});
         return 0;
     }
 
@@ -304,8 +327,7 @@ class Http2 final : public Protocol {
                                   0);
         const std::int32_t id = frame->hd.stream_id;
         if (begins_request(*frame)) of(self).begin_request(id);
-        if (Receiver* receiver = ends_stream(*frame) ? of(self).receiver_of(id) : nullptr)
-            receiver->end_of_body();
+        if (Http2Stream* stream = ends_stream(*frame) ? of(self).find(id) : nullptr) stream->end_request();
         return 0;
     }
 
@@ -323,70 +345,34 @@ class Http2 final : public Protocol {
 
     static int on_close(nghttp2_session*, std::int32_t id, std::uint32_t, void* self) {
         of(self).streams_.erase(id);
-        if (!of(self).starved_.empty()) of(self).shared_.host.wake();
         return 0;
     }
 
-    // The fullest stream is exempt from connection_held_max, so that at least one message completes.
-    void open_windows() {
-        std::size_t held = 0;
-        std::pair<std::size_t, std::int32_t> most{};
-        for (const auto& [id, stream] : streams_) {
-            held += stream.held_bytes();
-            most = std::max(most, {stream.held_bytes(), -id});
-        }
-        const bool is_scarce = shared_.host.is_input_scarce();
-        const bool stays_narrow = is_narrow_ && (held >= widen_below_bytes || (upload_ && held > 0));
-        if (is_narrow_ != (is_scarce || stays_narrow || held >= narrow_from_bytes)) change_windows();
-        const Http2Stream* uploading = find(uploading_);
-        if (uploading == nullptr || uploading->held_bytes() == 0) upload_.reset();
-        std::erase_if(starved_, [&](std::int32_t id) {
-            Http2Stream* stream = find(id);
-            if (stream == nullptr) return true;
-            if (stream->receiver && !stream->receiver->wants_more()) return false;
-            if (is_scarce ? !has_upload_turn(id, *stream) : held >= connection_held_max && id != -most.second)
-                return false;
-            stream->window_used = 0;
-            nghttp2_submit_window_update(
-                shared_.session, NGHTTP2_FLAG_NONE, id,
-                nghttp2_session_get_stream_effective_recv_data_length(shared_.session, id));
-            return true;
-        });
-    }
-
-    // A stream of small messages bypasses the upload queue.
-    [[nodiscard]] bool has_upload_turn(std::int32_t id, const Http2Stream& stream) {
-        if (stream.held_bytes() < window_update_min) return true;
-        if (!upload_) {
-            upload_.emplace(shared_.host.buffers->uploads, stream.receiver->message_bytes_max(),
-                            shared_.host.wake);
-            uploading_ = id;
-        }
-        return id == uploading_ && upload_->has_begun();
+    [[nodiscard]] bool holds_back() const { return shared_.host.holds_back && shared_.host.holds_back(); }
+    [[nodiscard]] std::uint32_t stream_window() const {
+        return is_narrow_ ? stream_window_narrow : stream_window_wide;
     }
 
     void change_windows() {
         is_narrow_ = !is_narrow_;
-        const nghttp2_settings_entry setting{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE,
-                                             is_narrow_ ? stream_window_narrow : stream_window_wide};
+        const nghttp2_settings_entry setting{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, stream_window()};
         nghttp2_submit_settings(shared_.session, NGHTTP2_FLAG_NONE, &setting, 1);
+        // A stream may have used more of the wide window than the narrow one has.
+        for (auto& [id, stream] : streams_)
+            stream.open_window(is_narrow_);
     }
 
     // Until the client has acknowledged the narrow windows, only the connection's window holds it back.
     [[nodiscard]] bool awaits_narrowing() const {
-        return is_narrow_ &&
-               nghttp2_session_get_local_settings(shared_.session, NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE) !=
-                   stream_window_narrow;
+        return is_narrow_ && nghttp2_session_get_local_settings(
+                                 shared_.session, NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE) == stream_window_wide;
     }
 
     Multiplex shared_;
     Http2Intake intake_{shared_.host.drops, [this](std::string_view bytes) { pass_to_session(bytes); }};
     std::unordered_map<std::int32_t, Http2Stream> streams_;
-    std::vector<std::int32_t> starved_;  // These streams have used half of a narrow window.
-    std::size_t unconsumed_ = 0;         // These bytes are not yet returned to the connection's window.
-    std::optional<UploadQueue::Turn> upload_;
-    std::int32_t uploading_ = 0;  // This stream owns `upload_`.
-    bool is_narrow_ = false;
+    std::size_t unconsumed_ = 0;  // These bytes are not yet returned to the connection's window.
+    bool is_narrow_ = holds_back();
     bool is_broken_ = false;
 };
 

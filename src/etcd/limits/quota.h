@@ -4,8 +4,6 @@
 
 #include <atomic>
 #include <cstddef>
-#include <memory>
-#include <utility>
 
 namespace kvbus::etcd {
 
@@ -13,36 +11,31 @@ class Quota {
   public:
     // Users slow down above a quarter of the capacity, since data in flight cannot be stopped.
     static constexpr std::size_t scarce_divisor = 4;
-    // An account is the usage of one connection. It is shared because calls may outlive their connection.
-    using Account = std::shared_ptr<std::size_t>;
 
     // A charge is the usage of one call, and its destructor releases the amount.
     class Charge {
       public:
-        Charge(Quota& quota, Account account) : quota_(quota), account_(std::move(account)) {}
+        explicit Charge(Quota& quota) : quota_(quota) {}
+        // `account` sums the charges of one connection, and must outlive them.
+        Charge(Quota& quota, std::size_t& account) : quota_(quota), account_(&account) {}
         ~Charge() { set(0); }
         Charge(const Charge&) = delete;
         Charge& operator=(const Charge&) = delete;
 
         [[nodiscard]] std::size_t amount() const { return amount_; }
-        [[nodiscard]] std::size_t of_connection() const { return *account_; }
         void set(std::size_t amount) {
             if (amount == amount_) return;
             quota_.used_ += amount - amount_;
-            *account_ += amount - amount_;
+            if (account_ != nullptr) *account_ += amount - amount_;
             amount_ = amount;
         }
-
-        // The last quarter is only for connections that use a small part of what is still free.
         [[nodiscard]] bool is_excessive() const {
-            constexpr std::size_t small_part = 16;
-            return amount_ > 0 && quota_.used_ > quota_.capacity_ / 4 * 3 &&
-                   quota_.used_ + *account_ * small_part > quota_.capacity_;
+            return amount_ > 0 && quota_.is_excessive(account_ != nullptr ? *account_ : amount_);
         }
 
       private:
         Quota& quota_;
-        Account account_;
+        std::size_t* account_ = nullptr;
         std::size_t amount_ = 0;
     };
 
@@ -51,6 +44,11 @@ class Quota {
     [[nodiscard]] std::size_t capacity() const { return capacity_; }
     void set_capacity(std::size_t capacity) { capacity_ = capacity; }
     [[nodiscard]] bool is_scarce() const { return used_ > capacity_ / scarce_divisor; }
+    // The last quarter is only for connections that use a small part of what is still free.
+    [[nodiscard]] bool is_excessive(std::size_t account) const {
+        constexpr std::size_t small_part = 16;
+        return used_ > capacity_ / 4 * 3 && used_ + account * small_part > capacity_;
+    }
     // The last eighth is reserved for connections that use little.
     [[nodiscard]] bool is_in_reserve() const { return used_ > capacity_ / 8 * 7; }
     [[nodiscard]] bool is_exhausted() const { return used_ > capacity_; }

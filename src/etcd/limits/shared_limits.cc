@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "etcd/admission/constants.h"
 #include "etcd/limits/quota.h"
 #include "wire/auth.h"
 
@@ -27,8 +28,8 @@ BufferShares divide_buffers(std::uint64_t available, std::size_t request_bytes_m
     return {.sorting = std::max(sorting, least),
             .unsent = std::max(available / 2, least),
             .held = std::clamp(quarter, least, held_by_all_max),
-            .admitted = std::clamp(quarter / copies_in_flight, share_bytes_min / 2, admitted_bytes_max),
-            .waiting = std::min(std::max(quarter / copies_in_flight, least), waiting_bytes_max),
+            .admitted = std::max(quarter / copies_in_flight, share_bytes_min / 2),
+            .waiting = std::min(std::max(quarter / copies_in_flight, least), admission::waiting_bytes_max),
             .watch_keys = std::min(quarter / copies_in_flight, watch_key_bytes_max),
             .workers = workers,
             .password_hash =

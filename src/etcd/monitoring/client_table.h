@@ -31,6 +31,7 @@ struct ClientRecord {
     };
 
     [[nodiscard]] std::string address() const;  // HOST:PORT
+    [[nodiscard]] std::string name() const { return "client " + std::to_string(id) + " at " + address(); }
 
     std::uint32_t id = 1;
     std::string host;

@@ -9,6 +9,7 @@
 
 #include "etcd/version.h"
 #include "http/exposition.h"
+#include "wire/schema/status.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -20,9 +21,6 @@ constexpr std::array<std::string_view, MethodStats::codes> code_names{
     "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
     "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
     "DataLoss", "Unauthenticated"};
-
-constexpr std::string_view writing_methods[] = {"KV/Put",     "KV/DeleteRange",   "KV/Txn",
-                                                "KV/Compact", "Lease/LeaseGrant", "Lease/LeaseRevoke"};
 
 void add_gauge(Exposition& page, std::string_view name, std::string_view help, std::uint64_t value,
                std::string_view labels = {}) {
@@ -73,7 +71,7 @@ void add_methods(Exposition& page, const CallMeter& calls) {
 std::uint64_t failed_writes(const CallMeter& calls) {
     std::uint64_t failed = 0;
     for (const Method& method : all_methods()) {
-        if (std::ranges::count(writing_methods, method.name()) == 0) continue;
+        if (!method.writes) continue;
         for (const GrpcCode code : {GrpcCode::unavailable, GrpcCode::deadline_exceeded})
             failed += calls.of(method).handled[static_cast<std::size_t>(code)];
     }
@@ -108,13 +106,25 @@ void add_watches(Exposition& page, const Measurements& measured) {
               "Events that remain of the large revisions that are being sent.", measured.unsent_events);
 }
 
-// A member has these series among those of its node.
+// A member has the series of these two functions among those of its node.
 void add_certificate(Exposition& page, const CertificateExpiry& certificate) {
     if (certificate.file.empty()) return;
     add_gauge(page, "kvbus_certificate_expiry_timestamp", "Unix time at which the first certificate expires.",
               static_cast<std::uint64_t>(certificate.expires.count()));
     add_gauge(page, "kvbus_certificate_expires_soon", "1 if that certificate needs renewal.",
               certificate.is_soon() ? 1 : 0);
+}
+
+void add_overload(Exposition& page, const OverloadLog& overload, std::uint64_t queued_calls) {
+    OverloadLog::Figures figures;
+    overload.add_to(figures);
+    add_gauge(page, "kvbus_queued_calls", wire::queued_calls_metric.help, queued_calls);
+    page.describe("kvbus_queue_wait_seconds", "gauge", wire::queue_wait_metric.help);
+    page.seconds("kvbus_queue_wait_seconds", {}, figures.wait_us);
+    page.describe("kvbus_refusals_total", "counter", wire::refusals_metric.help);
+    for (std::size_t index = 0; index < refusal_texts.size(); ++index)
+        page.sample("kvbus_refusals_total", fmt::format(R"(reason="{}")", refusal_texts[index].label),
+                    figures.refusals[index]);
 }
 
 void add_gateway(Exposition& page, const Measurements& measured) {
@@ -132,6 +142,7 @@ void add_gateway(Exposition& page, const Measurements& measured) {
     add_gauge(page, "process_max_fds", "The limit on open file descriptors.", measured.open_files_max);
     add_watches(page, measured);
     add_certificate(page, measured.certificate);
+    if (measured.overload != nullptr) add_overload(page, *measured.overload, measured.queued_calls);
     add_client_requests(page, measured.calls);
     add_counter(page, "etcd_server_proposals_failed_total",
                 "Writes and transactions that were unavailable or timed out.", failed_writes(measured.calls));

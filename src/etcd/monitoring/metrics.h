@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "base/queues/overload_log.h"
 #include "etcd/certificates/expiry.h"
 #include "etcd/monitoring/call_meter.h"
 #include "wire/node_status.h"
@@ -24,6 +25,8 @@ struct Measurements {
     std::uint64_t resident_bytes = 0;
     std::uint64_t cpu_us = 0;
     CertificateExpiry certificate{};
+    const OverloadLog* overload = nullptr;
+    std::uint64_t queued_calls = 0;
 };
 
 [[nodiscard]] std::string metrics_page(const Measurements& measured);

@@ -87,8 +87,10 @@ class NativeStream final : public Handler {
             return each->call_.caller().identity().host == call_.caller().identity().host;
         });
         if (gateway_.shared.native_streams >= native_streams_max ||
-            std::cmp_greater_equal(of_host * gateway_.options.threads, host_streams_max))
-            return refuse(errors::too_many_requests);
+            std::cmp_greater_equal(of_host * gateway_.options.threads, host_streams_max)) {
+            call_.refuse(Refusal::streams);
+            return false;
+        }
         pipe_ = dial(call_.log().connection().address(), all_.wake_);
         if (!pipe_) return refuse(errors::stopped);
         all_.streams_.push_back(this);
@@ -121,7 +123,7 @@ class NativeStream final : public Handler {
 
     // A client that has lost replies connects again, and repeats its requests.
     void to_client(std::string frame) {
-        if (call_.output().has_too_much_unread()) return call_.finish(errors::too_many_requests);
+        if (call_.output().has_too_much_unread()) return call_.refuse(Refusal::reply_memory);
         pb::NativeFrame reply;
         reply.set_body(std::move(frame));
         call_.send(reply);
@@ -138,7 +140,7 @@ class NativeStream final : public Handler {
     void administer(std::vector<AdministrativeRequest> requests) {
         std::ranges::move(requests, std::back_inserter(next_undecided_));
         if (undecided_.empty()) ask_whether_auth_is_off();
-        call_.admission().note_kept_size(undecided_bytes());
+        call_.note_kept_size(undecided_bytes());
     }
 
     void ask_whether_auth_is_off() {
@@ -147,7 +149,7 @@ class NativeStream final : public Handler {
         client::auth_async(gateway_.client, {}, call_.on_result([this](const Result<AuthResult>& auth) {
             decide(auth ? Result<bool>(!auth->state.is_enabled) : auth.error());
             if (!next_undecided_.empty()) ask_whether_auth_is_off();
-            call_.admission().note_kept_size(undecided_bytes());
+            call_.note_kept_size(undecided_bytes());
             call_.take_requests();
         }));
     }

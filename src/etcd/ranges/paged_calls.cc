@@ -125,7 +125,7 @@ void delete_if_small_enough(Call& call, const std::shared_ptr<DeleteCheck>& chec
 }  // namespace
 
 void range_in_pages(Call& call, const std::string& key, const GetOptions& options) {
-    call.admission().queue_large_read([&call, key, options] {
+    call.queue_large_read([&call, key, options] {
         const auto reply = std::make_shared<pb::RangeReply>();
         const Selection selection{
             key, options, {.revision_min = call.gateway().shared.highest_revision_sent()}};

@@ -51,7 +51,7 @@ class RangeStream final : public Handler {
         hold_.narrow(revision_, revision_);
         if (!page->kvs.empty()) hold_.skip_to(page->kvs.back().key);
         // The connection's other reads need not wait for this stream's reader.
-        call_.admission().note_kept_size(0);
+        call_.note_kept_size(0);
         pacer_.note_output();
         send(page->kvs);
         if (is_complete()) return end({});

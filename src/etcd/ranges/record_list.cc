@@ -19,9 +19,7 @@ constexpr KnownError records_changed{GrpcCode::internal, "kvbus: the records of 
 }  // namespace
 
 RecordList::RecordList(Selection selection, Quota& sort_memory)
-    : selection_(std::move(selection)),
-      sort_memory_(sort_memory),
-      sorted_bytes_(sort_memory, std::make_shared<std::size_t>()) {}
+    : selection_(std::move(selection)), sort_memory_(sort_memory), sorted_bytes_(sort_memory) {}
 
 // --- the first pass ----------------------------------------------------------------------------------------
 

@@ -19,8 +19,7 @@ constexpr Duration hold_renewal_interval = std::chrono::seconds{1};
 
 class Pacer {
   public:
-    explicit Pacer(Call& call)
-        : call_(call), reserved_(call.gateway().shared.unsent_bytes, std::make_shared<std::size_t>()) {}
+    explicit Pacer(Call& call) : call_(call), reserved_(call.gateway().shared.unsent_bytes) {}
 
     // Returns the size to ask for, or 0 if the reply must wait for Handler::drained() or for a tick. A page
     // has at least one record, whose size the caller estimates.

@@ -73,7 +73,7 @@ class PagedReply final : public Handler {
             for (const Gap& gap : gaps_)
                 bytes += gap.bytes;
             if (bytes > large_reply_bytes_max) return fail(reply_too_large);
-            call_.admission().note_reply_size(bytes);
+            call_.ticket().note_reply(bytes);
             call_.output().complete(*plan_.header);
             layout_ = lay_out(*plan_.reply, gaps_, call_.is_grpc());
             text_ = std::move(layout_.texts.front());

@@ -40,17 +40,20 @@ Call::Call(Gateway& gateway, const Method& method, RequestHead head, const Origi
       method_(method),
       head_(std::move(head)),
       caller_(*this, method, origin, scope_),
-      admission_(*this, method, origin),
+      ticket_(gateway.admission, origin.account,
+              {method.kind(), method.run != nullptr, !head_.is_grpc, method.reads}, gateway.iteration_began,
+              [this] { take_turn(); }),
       output_(gateway, method, head_.is_grpc, responder),
       log_(gateway, method, origin, caller_.identity()),
-      reader_(head_.is_grpc, request_bytes_max_of(method, gateway.options)),
-      held_(gateway.shared.held_bytes, origin.held_bytes) {
-    if (method.run != nullptr) backlog_entry_.emplace(gateway.backlog, origin.backlog);
+      reader_(head_.is_grpc, request_bytes_max_of(method, gateway.options)) {
+    gateway.calls.push_back(this);
 }
 
 Call::~Call() {
-    if (scope_.deadline != never) gateway_.timed_calls.erase(timed_calls_entry_);
-    admission_.release_slots();
+    Call* const last = gateway_.calls.back();
+    last->position_ = position_;
+    gateway_.calls[position_] = last;
+    gateway_.calls.pop_back();
 }
 
 void Call::start() {
@@ -60,7 +63,6 @@ void Call::start() {
     if (head_.timeout) {
         scope_.deadline = log_.started() + *head_.timeout;
         earliest_deadline_ = gateway_.stalls.note_running(log_.started()) + *head_.timeout;
-        timed_calls_entry_ = gateway_.timed_calls.insert(gateway_.timed_calls.end(), this);
     }
     if (is_at_witness(gateway_) && needs_data(method_)) {
         if (method_.has_reply_stream) return finish(errors::stream_at_witness);
@@ -69,7 +71,6 @@ void Call::start() {
     if (lacks_leader()) return finish(errors::no_leader);
     if (method_.open != nullptr) {
         if (gateway_.is_stopping) return finish(errors::stopped);
-        gateway_.long_lived_calls.push_back(weak_from_this());
         handler_ = method_.open(*this);
     }
     if (is_open() && method_.has_reply_stream && head_.is_grpc) output_.begin();
@@ -89,8 +90,10 @@ void Call::cancel(const Status& status) {
     finish(status);
 }
 
-void Call::check_deadline(Instant now) {
-    if (now >= scope_.deadline) cancel(errors::past_deadline);
+void Call::check_time(Instant now) {
+    if (is_open() && now >= scope_.deadline) cancel(errors::past_deadline);
+    if (ticket_.is_waiting() && !handler_) gateway_.shared.overload.note_wait(now - log_.started());
+    if (is_open() && ticket_.has_stalled(now)) refuse(Refusal::stall);
 }
 
 void Call::tick(Instant now) {
@@ -109,8 +112,7 @@ void Call::stop() {
 
 Handler& Call::continue_with(std::unique_ptr<Handler> handler) {
     KV_CHECK(!handler_);
-    gateway_.long_lived_calls.push_back(weak_from_this());
-    admission_.release_request();  // From now on the client sets the pace.
+    ticket_.leave_node();  // From now on the client sets the pace.
     handler_ = std::move(handler);
     return *handler_;
 }
@@ -121,15 +123,6 @@ void Call::receive(std::string_view piece) {
     if (!takes_requests()) return;
     reader_.append(piece);
     advance();
-    // A share that has just shrunk is overdrawn, which is not the fault of a connection that holds little.
-    constexpr std::size_t always_held_bytes = 32 << 10;
-    if (held_.of_connection() <= always_held_bytes || !held_.is_excessive()) return;
-    // Nor is it the fault of a stream whose waiting requests are smaller than the stream's own state.
-    constexpr std::size_t stream_held_bytes = 4 << 10;
-    if (method_.has_request_stream && held_.amount() <= stream_held_bytes) return;
-    // Beyond its first window, a request has had its turn to upload. Refusing those would let none complete.
-    const bool has_had_turn = head_.is_grpc && held_.amount() > stream_window_narrow;
-    if (!has_had_turn || gateway_.shared.held_bytes.is_in_reserve()) finish(errors::too_many_requests);
 }
 
 void Call::end_of_body() {
@@ -144,18 +137,39 @@ void Call::take_requests() {
     if (is_open()) output_.resume_reading();
 }
 
+void Call::take_turn() {
+    if (begin_large_read_) return std::exchange(begin_large_read_, {})();
+    take_requests();
+}
+
+void Call::queue_large_read(std::function<void()> begin) {
+    if (ticket_.may_read_in_pages()) return begin();
+    begin_large_read_ = std::move(begin);
+}
+
+void Call::note_kept_size(std::size_t bytes) {
+    if (!ticket_.note_kept(bytes)) refuse(Refusal::request_memory);
+}
+
 void Call::drained() {
     if (is_open() && handler_) handler_->drained();
     take_requests();
 }
 
 void Call::advance() {
-    while (takes_requests() && reader_.front() && !caller_.is_pending() &&
-           admission_.try_admit(reader_.front()->size()))
+    while (may_dispatch())
         dispatch(*reader_.front());
     if (takes_requests() && reader_.error()) finish(*reader_.error());
     if (takes_requests() && body_ == BodyState::complete && !reader_.front()) note_end_of_requests();
-    account();
+    charge_buffer();
+}
+
+bool Call::may_dispatch() {
+    if (!takes_requests() || !ticket_.may_upload(reader_.first_bytes_max(admission::free_message_bytes)))
+        return false;
+    if (!reader_.front() || caller_.is_pending()) return false;
+    if (stream() != nullptr && (!handler_->is_ready() || output_.is_congested())) return false;
+    return ticket_.may_run(reader_.front()->size());
 }
 
 void Call::dispatch(std::string_view bytes) {
@@ -165,12 +179,11 @@ void Call::dispatch(std::string_view bytes) {
     request_bytes_ = bytes.size();
     log_.note_request(bytes.size());
     reader_.pop();
-    backlog_entry_.reset();
+    ticket_.note_running();
     if (error) return finish(*error);
-    if (handler_ && !method_.has_reply_stream && !admission_.begin_wait(1, request->SpaceUsedLong())) return;
+    if (handler_ && !method_.has_reply_stream && !ticket_.begin_wait(1, request->SpaceUsedLong()))
+        return refuse(Refusal::waiting_calls);
     if (handler_) return handler_->request(*request);
-    gateway_.backlog.note_served();
-    admission_.charge_request(0);
     method_.run(*this, *request);
 }
 
@@ -181,17 +194,17 @@ void Call::note_end_of_requests() {
             "the request ends before its message does"});
 }
 
-void Call::account() {
+void Call::charge_buffer() {
     if (!takes_requests() && reader_.held_bytes() > 0)
         reader_ = MessageReader(head_.is_grpc, gateway_.options.request_bytes_max);
-    held_.set(reader_.held_bytes());
+    if (!ticket_.note_buffered(reader_.held_bytes())) refuse(Refusal::request_memory);
 }
 
 // A stream sends a node at most a key and a range end, both derived from its latest request.
 std::optional<std::size_t> Call::begin_stream_request() {
     if (stream() == nullptr) return std::nullopt;
     const std::size_t bytes = 2 * std::min(request_bytes_.value_or(0), wire::limits::key_bytes_max);
-    gateway_.stream_requests.enter(bytes);
+    gateway_.admission.lane(admission::Kind::stream).take(bytes);
     return bytes;
 }
 
@@ -200,7 +213,7 @@ std::optional<std::size_t> Call::begin_stream_request() {
 void Call::send_message(const Message& message) {
     if (!is_open()) return;
     const std::size_t bytes = output_.send(message);
-    if (stream() == nullptr) admission_.note_reply_size(bytes);
+    if (stream() == nullptr) ticket_.note_reply(bytes);
 }
 
 void Call::fail(const Error& error) {
@@ -213,15 +226,26 @@ bool Call::is_established_stream() const {
     return method_.open == open_watch || (method_.has_reply_stream && output_.sent_bytes() > 0);
 }
 
+// A refusal for load that has no reason of the API's own comes from the node.
 void Call::finish(const Status& status) {
+    if (status == errors::too_many_requests) return refuse(Refusal::by_node);
+    if (is_open()) end_with(caller_.note_refusal(status));
+}
+
+void Call::refuse(Refusal reason) {
     if (!is_open()) return;
-    const bool must_resume = status == errors::too_many_requests && is_established_stream();
-    const Status sent = must_resume ? errors::stream_overloaded : caller_.note_refusal(status);
-    if (output_.is_within_message()) log_.note_broken_reply(sent);
-    note_end(sent.code);
-    output_.send_status(sent);
+    log_.note_refusal(reason);
+    if (reason == Refusal::stall) return end_with(errors::timed_out);  // as in etcd
+    end_with(is_established_stream() ? errors::stream_overloaded : errors::too_many_requests);
+}
+
+void Call::end_with(const Status& status) {
+    if (output_.is_within_message()) log_.note_broken_reply(status);
+    note_end(status.code);
+    output_.send_status(status);
     output_.close();
-    admission_.release_slots();
+    if (status.code == GrpcCode::ok) ticket_.note_served();
+    ticket_.release();
     release();
 }
 
@@ -245,8 +269,9 @@ void Call::note_end(GrpcCode code) {
 
 // The handler is destroyed in a later loop iteration, since it may be running now.
 void Call::release() {
-    backlog_entry_.reset();
-    account();
+    ticket_.stop_waiting();
+    begin_large_read_ = nullptr;
+    charge_buffer();
     if (handler_) gateway_.tasks.post([call = shared_from_this()] { call->handler_.reset(); });
 }
 

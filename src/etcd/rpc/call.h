@@ -6,7 +6,6 @@
 #pragma once
 
 #include <atomic>
-#include <list>
 #include <memory>
 #include <optional>
 #include <stop_token>
@@ -15,7 +14,6 @@
 
 #include "base/check.h"
 #include "etcd/http/framing.h"
-#include "etcd/rpc/call_admission.h"
 #include "etcd/rpc/call_identity.h"
 #include "etcd/rpc/call_log.h"
 #include "etcd/rpc/call_output.h"
@@ -46,8 +44,9 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
          Responder& responder);
     ~Call() override;
     void start();
-    void tick(Instant now);
-    void check_deadline(Instant now);
+    void check_time(Instant now);  // Call it at each tick. It destroys no call.
+    [[nodiscard]] bool is_long_lived() const { return is_open() && handler_; }
+    void tick(Instant now);  // of a long-lived call
     // Whether the deadline may have passed at the client, whose clock ran during a stall of this process.
     [[nodiscard]] bool may_be_overdue() const { return gateway_.now() >= earliest_deadline_; }
     void stop();  // Ends the call because the server is shutting down.
@@ -56,7 +55,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
 
     [[nodiscard]] Gateway& gateway() const { return gateway_; }
     [[nodiscard]] CallIdentity& caller() { return caller_; }
-    [[nodiscard]] CallAdmission& admission() { return admission_; }
+    [[nodiscard]] admission::Ticket& ticket() { return ticket_; }
     [[nodiscard]] CallOutput& output() { return output_; }
     [[nodiscard]] CallLog& log() { return log_; }
     [[nodiscard]] Client& client() { return caller_.client(); }
@@ -81,6 +80,10 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     Handler& continue_with(std::unique_ptr<Handler> handler);
     void finish(const Status& status);
     void fail(const Error& error);
+    void refuse(Refusal reason);  // Ends the call because of load.
+    // Charges the memory that a stream keeps after a read, and ends the call if that exceeds its share.
+    void note_kept_size(std::size_t bytes);
+    void queue_large_read(std::function<void()> begin);  // A connection has few at a time.
     void cancel(const Status& status);  // Tells the handler that the call is abandoned, and finishes it.
     void take_requests();               // A handler calls this when it is ready again.
 
@@ -89,7 +92,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     [[nodiscard]] auto on_result(Use use) {
         return gateway_.tasks.on_loop([call = shared_from_this(), use = std::move(use),
                                        bytes = begin_stream_request()](auto& result) mutable {
-            if (bytes) call->gateway_.stream_requests.leave(*bytes);
+            if (bytes) call->gateway_.admission.lane(admission::Kind::stream).give_back(*bytes);
             if (result.ok()) call->gateway_.cluster.note(result->header);
             if (call->is_open()) use(result);
         });
@@ -111,7 +114,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     }
     template <class Job, class Use>
     void on_worker(Workers& workers, const std::string& subject, Job job, Use use) {
-        if (!admission_.begin_wait_for_worker()) return;
+        if (!ticket_.begin_wait_for_worker()) return refuse(Refusal::waiting_calls);
         auto end = gateway_.tasks.on_loop([call = shared_from_this(), use = std::move(use)](auto& outcome) {
             if (outcome.index() != 0) return call->finish(std::get<Status>(outcome));
             if (call->is_open()) use(std::get<0>(outcome));
@@ -121,7 +124,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
         auto work = [job = std::move(job), end = std::move(end), caller]() mutable {
             end(caller.is_gone ? decltype(job(caller))(Status(errors::timed_out)) : job(caller));
         };
-        if (!workers.add(std::move(work), caller.identity.host, subject)) finish(errors::too_many_requests);
+        if (!workers.add(std::move(work), caller.identity.host, subject)) refuse(Refusal::workers);
     }
 
   private:
@@ -133,9 +136,12 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
 
     void receive(std::string_view piece) override;
     void end_of_body() override;
-    [[nodiscard]] bool wants_more() const override { return !takes_requests() || !reader_.front(); }
-    [[nodiscard]] std::size_t held_bytes() const override { return reader_.held_bytes(); }
-    [[nodiscard]] std::size_t message_bytes_max() const override { return reader_.first_bytes_max(); }
+    [[nodiscard]] bool wants_more() const override {
+        return !takes_requests() || (!reader_.front() && !ticket_.is_waiting());
+    }
+    [[nodiscard]] std::size_t granted_bytes() const override {
+        return ticket_.has_upload_turn() ? reader_.missing_bytes_max() : 0;
+    }
     void drained() override;
     void detach() override;
 
@@ -144,34 +150,36 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
         return is_open() && (method_.has_request_stream || !request_bytes_);
     }
     [[nodiscard]] bool is_established_stream() const;
+    void take_turn();
     void advance();
+    [[nodiscard]] bool may_dispatch();
     void dispatch(std::string_view bytes);
     void note_end_of_requests();
-    void account();
+    void charge_buffer();
     [[nodiscard]] std::optional<std::size_t> begin_stream_request();
     void send_message(const Message& message);
+    void end_with(const Status& status);
     void note_end(GrpcCode code);
     void release();
 
     Gateway& gateway_;
     const Method& method_;
     const RequestHead head_;
+    std::size_t position_ = gateway_.calls.size();  // in Gateway::calls
     std::stop_source stop_;  // triggered when the call fails or is abandoned after a request
     client::Scope scope_{.stop = stop_.get_token()};  // start() sets its deadline, if the call has one.
     Instant earliest_deadline_ = never;               // that deadline, less a stall before the start
-    std::list<Call*>::iterator timed_calls_entry_;    // valid only with a deadline
     std::atomic<bool> is_abandoned_ = false;          // after detach(); read by workers
 
     CallIdentity caller_;
-    CallAdmission admission_;
+    admission::Ticket ticket_;
     CallOutput output_;
     CallLog log_;
 
     BodyState body_ = BodyState::arriving;
-    MessageReader reader_;                             // emptied once the call takes no more requests
-    Quota::Charge held_;                               // the bytes in `reader_`, as of the last account()
-    std::optional<CallBacklog::Entry> backlog_entry_;  // of a unary call, until its request runs
-    std::optional<std::size_t> request_bytes_;         // of the latest request; empty before the first
+    MessageReader reader_;                      // emptied once the call takes no more requests
+    std::function<void()> begin_large_read_;    // while a large read waits for its turn
+    std::optional<std::size_t> request_bytes_;  // of the latest request; empty before the first
     // Of Method::open or continue_with(), until release(). It is last, since its destructor may use the rest.
     std::unique_ptr<Handler> handler_;
 };

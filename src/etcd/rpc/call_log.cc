@@ -34,7 +34,7 @@ void CallLog::note_keys(std::string_view key, std::string_view range_end) {
 std::string CallLog::description() const {
     std::string text(method_.name());
     if (!keys_.key.empty()) text += " of " + machine::described(keys_.view());
-    text += ", by client " + std::to_string(record_->id) + " at " + record_->address();
+    text += ", by " + record_->name();
     if (!caller_.certificate.empty()) text += ", certificate " + caller_.certificate;
     const std::string user = caller_.token.empty() ? "" : gateway_.shared.clients.user_of(record_->id);
     return user.empty() ? text : text + ", user " + user;
@@ -57,6 +57,10 @@ void CallLog::note_end(GrpcCode code, std::size_t request_bytes, std::uint64_t r
              (code == GrpcCode::ok ? ", reply of " + std::to_string(reply_bytes) + " bytes"
                                    : ", gRPC code " + std::to_string(static_cast<int>(code))) +
              left_out(*held_back));
+}
+
+void CallLog::note_refusal(Refusal reason) const {
+    gateway_.shared.overload.note_refusal(reason, [this] { return description(); });
 }
 
 // Most clients report only that the message ended too early.

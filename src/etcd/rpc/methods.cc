@@ -46,7 +46,7 @@ constexpr Method unary(std::string_view grpc_path, std::string_view json_path) {
                 if constexpr (is_key_request<Request>) {
                     note_keys(call, request);
                 } else {
-                    call.admission().charge_request(request.SpaceUsedLong());
+                    call.ticket().note_decoded(request.SpaceUsedLong());
                 }
                 if constexpr (std::is_invocable_v<decltype(serve), Call&, Request&>) {
                     serve(call, request);
@@ -60,6 +60,11 @@ constexpr Method unary(std::string_view grpc_path, std::string_view json_path) {
 
 constexpr Method reading(Method method) {
     method.reads = true;
+    return method;
+}
+
+constexpr Method writing(Method method) {
+    method.writes = true;
     return method;
 }
 
@@ -83,15 +88,15 @@ constexpr Method long_lived(std::string_view grpc_path, std::string_view json_pa
 constexpr Method methods[] = {
     reading(unary<range>("/etcdserverpb.KV/Range", "/kv/range")),
     streamed_form_of("KV/Range", unary<range_stream>("/etcdserverpb.KV/RangeStream", "")),
-    unary<put>("/etcdserverpb.KV/Put", "/kv/put"),
-    unary<delete_range>("/etcdserverpb.KV/DeleteRange", "/kv/deleterange"),
-    reading(unary<txn>("/etcdserverpb.KV/Txn", "/kv/txn")),
-    unary<compact>("/etcdserverpb.KV/Compact", "/kv/compaction"),
+    writing(unary<put>("/etcdserverpb.KV/Put", "/kv/put")),
+    writing(unary<delete_range>("/etcdserverpb.KV/DeleteRange", "/kv/deleterange")),
+    writing(reading(unary<txn>("/etcdserverpb.KV/Txn", "/kv/txn"))),
+    writing(unary<compact>("/etcdserverpb.KV/Compact", "/kv/compaction")),
 
     long_lived<pb::WatchRequest>("/etcdserverpb.Watch/Watch", "/watch", open_watch, Streams::both),
 
-    unary<grant_lease>("/etcdserverpb.Lease/LeaseGrant", "/lease/grant"),
-    unary<revoke_lease>("/etcdserverpb.Lease/LeaseRevoke", "/lease/revoke"),
+    writing(unary<grant_lease>("/etcdserverpb.Lease/LeaseGrant", "/lease/grant")),
+    writing(unary<revoke_lease>("/etcdserverpb.Lease/LeaseRevoke", "/lease/revoke")),
     long_lived<pb::Lease>("/etcdserverpb.Lease/LeaseKeepAlive", "/lease/keepalive", open_keep_alive,
                           Streams::both),
     unary<lease_time_to_live>("/etcdserverpb.Lease/LeaseTimeToLive", "/lease/timetolive"),

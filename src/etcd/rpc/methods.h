@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/time.h"
+#include "etcd/admission/admission.h"
 #include "etcd/rpc/codec.h"
 #include "wire/access_rules.h"
 
@@ -39,8 +40,13 @@ struct Method {
     std::unique_ptr<Handler> (*open)(Call&) = nullptr;
     bool has_reply_stream = false;
     bool has_request_stream = false;
-    bool reads = false;  // The reply may be far larger than the request.
+    bool reads = false;   // The reply may be far larger than the request.
+    bool writes = false;  // The request may become an entry of the log.
     wire::Need need = wire::access_rule_of(name()).need;
+    [[nodiscard]] constexpr admission::Kind kind() const {
+        if (open != nullptr && has_reply_stream) return admission::Kind::stream;
+        return writes ? admission::Kind::write : admission::Kind::read;
+    }
     // Returns a name such as "KV/Put".
     [[nodiscard]] constexpr std::string_view name() const {
         return grpc_path.substr(grpc_path.rfind('.') + 1);

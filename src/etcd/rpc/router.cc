@@ -34,7 +34,13 @@ Page page_for(const RequestHead& head, std::string_view path, const Method* meth
 
 // Counts the call if it is refused.
 bool refuses(Gateway& gateway, const Method& method, const RequestHead& head, const Origin& origin) {
-    if (method.run == nullptr || gateway.backlog.accepts(*origin.backlog, head.timeout)) return false;
+    if (method.run == nullptr) return false;
+    const std::optional<Refusal> reason = gateway.admission.judge(
+        gateway.iteration_began, *origin.account, method.kind(), head.timeout.value_or(Duration::max()));
+    if (!reason) return false;
+    ++gateway.recent_refusals;
+    gateway.shared.overload.note_refusal(
+        *reason, [&] { return std::string(method.name()) + ", by " + origin.client->name(); });
     gateway.shared.meter.refused(method, errors::too_many_requests.code);
     return true;
 }
@@ -58,7 +64,7 @@ std::shared_ptr<Receiver> begin_call(Gateway& gateway, const Method& method, Req
 }  // namespace
 
 bool drops(Gateway& gateway, const RequestHead& head, const Origin& origin) {
-    if (!gateway.backlog.is_flooded() || !head.is_grpc) return false;
+    if (gateway.recent_refusals < admission::explained_refusals_max || !head.is_grpc) return false;
     const Method* method = find_grpc_method(head.target);
     return method != nullptr && refuses(gateway, *method, head, origin);
 }

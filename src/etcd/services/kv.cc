@@ -57,7 +57,7 @@ wire::RangePaging whole_range_paging(const GetOptions& options) {
 }
 
 void answer_range(Call& call, const std::string& key, const GetOptions& options, Result<GetResult>& result) {
-    if (call.output().has_too_much_unread()) return call.finish(errors::too_many_requests);
+    if (call.output().has_too_much_unread()) return call.refuse(Refusal::reply_memory);
     if (!result && result.error().code != Code::too_large) return call.fail(result.error());
     if (!result || !answer_if_it_fits(call, reply_of(*result))) range_in_pages(call, key, options);
 }
@@ -118,7 +118,7 @@ void read_serializable(Call& call, const std::string& key, const GetOptions& opt
 
 void answer_txn(Call& call, const std::shared_ptr<const Txn>& txn, bool writes_nothing,
                 Result<TxnResult>& result) {
-    if (writes_nothing && call.output().has_too_much_unread()) return call.finish(errors::too_many_requests);
+    if (writes_nothing && call.output().has_too_much_unread()) return call.refuse(Refusal::reply_memory);
     if (result && !writes_nothing) return call.answer(reply_of(*result));
     if (result && answer_if_it_fits(call, reply_of(*result))) return;
     if (result || result.error().code == Code::too_large) return txn_in_pages(call, txn);
@@ -183,7 +183,7 @@ void txn(Call& call, pb::Txn& request) {
         request.success_size() + request.failure_size() > 0 &&
         all_operations([](const pb::Operation& each) { return each.request_range().serializable(); });
     const auto native = std::make_shared<const Txn>(txn_of(request));
-    call.admission().charge_request(memory_of_parts(*native));
+    call.ticket().note_decoded(memory_of_parts(*native));
     if (is_serializable) return run_serializable(call, native);
     run_txn(call, native, writes_nothing);
 }

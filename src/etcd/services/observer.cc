@@ -66,8 +66,7 @@ class Observer final : public Handler {
             if (leader == nullptr || kv.create_revision < leader->create_revision) leader = &kv;
         }
         // The leader is also in `last_sent_`, and may be in a reply that the client has not read.
-        call_.admission().note_kept_size(bytes +
-                                         2 * client::memory_of(leader != nullptr ? *leader : last_sent_));
+        call_.note_kept_size(bytes + 2 * client::memory_of(leader != nullptr ? *leader : last_sent_));
         if (leader == nullptr || *leader == last_sent_ || call_.output().is_congested()) return;
         KeyValue copy = last_sent_ = *leader;
         auto reply = reply_at<pb::LeaderReply>(revision_);

@@ -54,7 +54,7 @@ class SnapshotStream final : public Handler {
     explicit SnapshotStream(Call& call) : call_(call) {}
 
     void request(Message& /*message*/) override {
-        if (call_.gateway().shared.snapshots >= snapshots_max) return call_.finish(errors::too_many_requests);
+        if (call_.gateway().shared.snapshots >= snapshots_max) return call_.refuse(Refusal::streams);
         source_ = std::make_shared<OpenSnapshot>(call_.gateway());
         drained();
     }

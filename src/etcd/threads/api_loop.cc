@@ -101,6 +101,7 @@ void ApiLoop::run() {
             serve_connection(fd);
         gateway_.send(monotonic_now());
         report();
+        busy_ += monotonic_now() - now;
     }
 }
 
@@ -122,8 +123,9 @@ void ApiLoop::wait() {
 
 void ApiLoop::tick(Instant now) {
     next_tick_ = now + tick_interval;
-    gateway_.tick(now);
-    buffers_.uploads.tick(gateway_.shares.held / Quota::scarce_divisor / gateway_.options.threads);
+    const Duration passed = std::max(now - std::exchange(last_tick_, now), tick_interval);
+    gateway_.tick(now,
+                  static_cast<std::uint64_t>(std::min(std::exchange(busy_, {}), passed) * 1000 / passed));
     const bool is_migrating = gateway_.is_migrating();
     close_if([&](const Accepted& each) {
         if (now >= drain_by_ || (is_migrating && each.port != PortKind::monitoring)) return true;
@@ -157,8 +159,15 @@ void ApiLoop::adopt(int fd, const TlsContext& tls, PortKind port) {
     const auto drops_request = [this, &accepted](const RequestHead& head) {
         return drops(gateway_, head, origin_of(accepted));
     };
-    const Host host{route_request, wake, gateway_.options.streams_max.value_or(usual_streams_max), &buffers_,
-                    drops_request};
+    const Host host{
+        .route = route_request,
+        .wake = wake,
+        .streams_max = gateway_.options.streams_max.value_or(usual_streams_max),
+        .requests = &gateway_.shared.quotas.request_bytes,
+        .unsent = &gateway_.shared.unsent_bytes,
+        .holds_back = [this,
+                       &accepted] { return gateway_.admission.holds_back(*origin_of(accepted).account); },
+        .drops = drops_request};
     accepted.connection = std::make_unique<Connection>(fd, tls, host);
     accepted.since = monotonic_now();
     accepted.port = port;
@@ -171,7 +180,8 @@ const Origin& ApiLoop::origin_of(Accepted& accepted) const {
     Origin& origin = accepted.origin.emplace(Origin{.port = accepted.port});
     if (accepted.listed) origin.client = accepted.listed->record();
     origin.host = origin.client->host;
-    origin.backlog->host = hash_bytes(origin.host);
+    origin.account->flow = {hash_bytes(origin.host), origin.client->id};
+    origin.account->streams_max = gateway_.options.streams_max.value_or(usual_streams_max);
     const TlsStream* tls = accepted.connection->tls();
     if (tls != nullptr) origin.certificate_name = tls->common_name();
     gateway_.shared.clients.note_user(origin.client->id,
@@ -212,18 +222,19 @@ void ApiLoop::count_unsent(Accepted& accepted) {
 }
 
 void ApiLoop::close_slow_readers(Instant now) {
-    if (!buffers_.unsent.is_scarce()) return;
+    const Quota& unsent = gateway_.shared.unsent_bytes;
+    if (!unsent.is_scarce()) return;
     std::vector<std::pair<std::size_t, int>> slow;
     for (auto& [fd, accepted] : accepted_) {
         if (accepted.unsent.amount() > 0) accepted.unread_since = std::min(accepted.unread_since, now);
         if (now - accepted.unread_since >= slow_reader_timeout)
             slow.emplace_back(accepted.unsent.amount(), fd);
     }
-    if (!buffers_.unsent.is_exhausted()) return;
+    if (!unsent.is_exhausted()) return;
     std::ranges::sort(slow, std::greater{});
     for (const auto& [bytes, fd] : slow) {
         // Other stuck readers would take a smaller gain at once, and leave nothing to those who read.
-        if (buffers_.unsent.used() <= buffers_.unsent.capacity() / 2) return;
+        if (unsent.used() <= unsent.capacity() / 2) return;
         if (slow_reader_gate_.pass(now))
             log_warn("the client at " + remote_address_of(fd) + " is disconnected: its " +
                      std::to_string(bytes >> 10) +

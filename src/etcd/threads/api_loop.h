@@ -46,7 +46,7 @@ class ApiLoop {
 
   private:
     struct Accepted {
-        explicit Accepted(Quota& all_unsent) : unsent(all_unsent, std::make_shared<std::size_t>()) {}
+        explicit Accepted(Quota& all_unsent) : unsent(all_unsent) {}
 
         Instant since;
         PortKind port = PortKind::client;
@@ -76,13 +76,14 @@ class ApiLoop {
     Gateway gateway_;
     std::function<void(const LoopReport&)> on_report_;
     LoopReport reported_;
-    SharedBuffers buffers_{gateway_.shared.held_bytes, gateway_.shared.unsent_bytes};
     PollSet polled_;
     Epoll epoll_;
     std::vector<int> due_;
     std::unordered_map<int, Accepted> accepted_;
     std::atomic<std::size_t> connection_count_ = 0;
     Instant next_tick_ = never;  // It is `never` before begin().
+    Instant last_tick_{};
+    Duration busy_{};  // since the last tick
     Instant drain_by_ = never;
     bool is_running_ = true;
     LogGate handshake_gate_{std::chrono::seconds{10}};

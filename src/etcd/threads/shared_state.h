@@ -4,8 +4,9 @@
 #include <atomic>
 #include <cstdint>
 
+#include "base/queues/overload_log.h"
+#include "etcd/admission/admission.h"
 #include "etcd/certificates/expiry.h"
-#include "etcd/limits/quota.h"
 #include "etcd/limits/shared_limits.h"
 #include "etcd/monitoring/call_meter.h"
 #include "etcd/monitoring/client_table.h"
@@ -27,9 +28,14 @@ class SharedState {
         const BufferShares now = shares();
         sort_bytes.set_capacity(now.sorting);
         unsent_bytes.set_capacity(now.unsent);
-        held_bytes.set_capacity(now.held);
-        waiting_bytes.set_capacity(now.waiting);
+        quotas.request_bytes.set_capacity(now.held);
+        quotas.waiting_bytes.set_capacity(now.waiting);
         password_workers.limit(now.workers);
+    }
+    void set_txn_operations_max(std::size_t count) { txn_parts_max = wire::limits::txn_parts_with(count); }
+    // The arguments are those of node::WriteCredit.
+    void set_write_credit(std::uint64_t window, std::uint64_t memory) {
+        write_credit.store(std::min(window, memory / options.threads), std::memory_order_relaxed);
     }
     [[nodiscard]] BufferShares shares() const {
         return divide_buffers(memory_, options.request_bytes_max, options.reply_memory_max);
@@ -46,16 +52,17 @@ class SharedState {
     const Options& options;
     Quota sort_bytes{0};
     Quota unsent_bytes{0};
-    Quota held_bytes{0};
-    Quota waiting_bytes{0};
-    Quota waiting_calls{waiting_calls_max};
+    Quota json_calls{options.streams_max.value_or(UINT32_MAX)};
+    admission::Quotas quotas;
+    std::atomic<std::uint64_t> write_credit = UINT64_MAX;  // of each thread; a separate kvetcd gets none
+    Quota queued_calls{0};                                 // Only its sum is of use.
+    OverloadLog overload{"etcd's API"};
     CallMeter meter;
     ClientTable clients;
     std::atomic<std::size_t> watches = 0;
     std::atomic<std::size_t> paused_watches = 0;
     std::atomic<std::size_t> unsent_events = 0;  // These remain of the large revisions that are being sent.
     std::atomic<std::size_t> watch_key_bytes = 0;
-    std::atomic<std::size_t> json_calls = 0;
     std::atomic<std::size_t> native_streams = 0;
     std::atomic<int> snapshots = 0;               // These are being created or sent.
     std::atomic<std::uint64_t> user_changes = 0;  // It counts the changes made through this server.

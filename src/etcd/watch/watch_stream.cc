@@ -128,8 +128,10 @@ class WatchStream final : public Handler {
     void create(pb::WatchCreate request) {
         if (request.key().empty()) request.set_key(open_end());
         if (const auto refusal = refusal_of(request)) return refuse(*refusal);
-        if (!account_.add_watch(key_bytes_of(request), call_.gateway().shares.watch_keys))
+        if (!account_.add_watch(key_bytes_of(request), call_.gateway().shares.watch_keys)) {
+            call_.log().note_refusal(Refusal::streams);
             return refuse(cancel_reason_of(errors::too_many_requests));
+        }
         WatchId id = request.watch_id();
         if (id == 0) {
             while (watches_.contains(next_id_))
@@ -271,7 +273,7 @@ class WatchStream final : public Handler {
                 continue;
             }
             if (unsent.is_exhausted() && watch.batch_bytes > std::exchange(read_bytes, 0)) return;
-            watch.reserved.emplace(unsent, std::make_shared<std::size_t>()).set(watch.batch_bytes);
+            watch.reserved.emplace(unsent).set(watch.batch_bytes);
             transition(watch.state, WatchState::paused, WatchState::running);
             try_from(watch, watch.cursor->next());
             --count;

@@ -59,6 +59,8 @@ Result<HostedApi> HostedApi::start(const Config& config, etcd::Certificates cert
 
 void HostedApi::turn(Instant now) {
     using enum etcd::LeaderState;
+    const node::WriteCredit credit = node_.write_credit(now);
+    server_->shared().set_write_credit(credit.window, credit.memory);
     if (now >= next_memory_update_) {
         next_memory_update_ = now + memory_update_interval;
         const machine::Machine& machine = node_.machine();

@@ -22,15 +22,19 @@ class HostedApi final : public node::ApiClients {
     [[nodiscard]] etcd::Server& server() const { return *server_; }
     [[nodiscard]] Instant deadline() const { return next_quorum_check_; }
 
-    [[nodiscard]] std::size_t count() const override { return server_->clients().count(); }
+    [[nodiscard]] std::size_t count() const override { return server_->shared().clients.count(); }
     [[nodiscard]] std::vector<ClientConnection> list(Instant now) const override {
-        return server_->clients().list(now);
+        return server_->shared().clients.list(now);
     }
+    [[nodiscard]] std::uint64_t queued_calls() const override {
+        return server_->shared().queued_calls.used();
+    }
+    [[nodiscard]] const OverloadLog& overload() const override { return server_->shared().overload; }
     void note_user(std::uint32_t connection, std::string_view name) override {
-        server_->clients().note_user(connection, name);
+        server_->shared().clients.note_user(connection, name);
     }
     [[nodiscard]] std::optional<std::string> close(std::uint64_t connection) override {
-        return server_->clients().close(connection);
+        return server_->shared().clients.close(connection);
     }
 
   private:

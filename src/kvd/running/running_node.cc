@@ -71,7 +71,7 @@ class RunningNode final : public bus::Handler {
             if (!api) return api.error();
             bus_.add_source(api_.emplace(std::move(*api)).server().fd(), [this] { take_api_phase(); });
             node_.set_api_clients(&*api_);
-            api_->server().set_txn_operations_max(config_.txn_operations_max);
+            api_->server().shared().set_txn_operations_max(config_.txn_operations_max);
             if (follows_etcd(config_.form)) supervision_.await_api();
             if (config_.form == MemberForm::kvbus_etcd)
                 config_.network->forward_clients(
@@ -202,7 +202,7 @@ class RunningNode final : public bus::Handler {
         in_force_ = changed;
         config_.memory = changed.memory;
         node_.change_settings(monotonic_now(), for_node(changed));
-        if (api_) api_->server().set_txn_operations_max(changed.txn_operations_max);
+        if (api_) api_->server().shared().set_txn_operations_max(changed.txn_operations_max);
         bus_.limit_queues(changed.memory.socket_queue);
         opened_.heap.set_budget(changed.memory);
         keep_freed_memory(static_cast<int>(changed.memory.freed));
@@ -222,7 +222,7 @@ class RunningNode final : public bus::Handler {
         };
         node.certificate = [this] {
             const etcd::CertificateExpiry expiry =
-                std::min(api_ ? api_->server().certificate_expiry() : etcd::CertificateExpiry{},
+                std::min(api_ ? api_->server().shared().certificate_expiry.get() : etcd::CertificateExpiry{},
                          config_.peer_certificate_expiry ? config_.peer_certificate_expiry()
                                                          : etcd::CertificateExpiry{});
             return wire::CertificateStatus{expiry.file, static_cast<std::uint64_t>(expiry.expires.count()),

@@ -83,6 +83,55 @@ void Clients::close(const Asker& asker, std::uint64_t id) {
     answers_.reply(asker, wire::append_connections_reply, ConnectionList{});
 }
 
+// A program keeps its host and its user over all of its connections.
+std::string Clients::name_of(const Asker& asker) const {
+    if (asker.forwarded_by) return "another member";
+    std::string_view user = asker.is_anonymous ? "" : audit_.name_of(asker.by);
+    if (!asker.certificate.empty()) user = asker.certificate.view();
+    const std::string host(asker.host().empty() ? "this machine" : asker.host());
+    return user.empty() ? host : std::string(user) + " at " + host;
+}
+
+// A watch asks again after each event, which says more about the writers than about its own client.
+void Clients::sample(Instant now, const Asker& asker, const wire::Request& request, std::size_t bytes) {
+    const bool is_watch = asker.type == wire::RequestType::watch;
+    load_.add_sample(now, name_of(asker), is_watch ? std::string_view{} : keys_of(request).key, bytes);
+}
+
+// A burst knows only the keys of its first request. Ranges and transactions are bursts of their own.
+void Clients::note_large_reply(const Asker& asker, std::size_t bytes) {
+    const Burst* burst = asker.ticket.burst();
+    if (burst != nullptr && burst->requests == 1)
+        load_.add_reply(settled_, name_of(asker), burst->keys.key, bytes);
+}
+
+void Clients::note_refusal(const Asker& asker, Refusal reason, std::string_view message) {
+    overload_.note_refusal(reason, [&] {
+        const std::string request =
+            "a request (" + std::string(wire::name_of(asker.type)) + ") of " + name_of(asker);
+        return reason == Refusal::node_limit ? request + " with \"" + std::string(message) + '"' : request;
+    });
+}
+
+void Clients::add_overload_figures(wire::NodeStatus& status) const {
+    OverloadLog::Figures figures;
+    overload_.add_to(figures);
+    if (api_clients_ != nullptr) {
+        api_clients_->overload().add_to(figures);
+        status.queued_calls += api_clients_->queued_calls();
+    }
+    status.queue_wait_us = figures.wait_us;
+    status.api_busy_permille = figures.busy_permille;
+    for (std::size_t index = 0; index < refusal_texts.size(); ++index)
+        status.refusals.push_back({std::string(refusal_texts[index].label), figures.refusals[index],
+                                   figures.recent_refusals[index]});
+}
+
+void Clients::add_load_shares(Instant now, wire::NodeStatus& status) const {
+    status.load_by_client = load_.by_client(now);
+    status.load_by_prefix = load_.by_prefix(now);
+}
+
 void Clients::log_slow(Instant now, const Burst& burst, Duration took) {
     if (burst.is_of_api) return;  // The API logs its whole calls.
     const auto held_back = slow_gate_.pass(now);

@@ -1,10 +1,13 @@
-// Lists and closes client connections for an operator, and logs slow requests. Owned by the loop thread.
+// Tells an operator about the clients: lists and closes connections, measures their load, and logs slow and
+// refused requests. Owned by the loop thread.
 #pragma once
 
 #include "base/log.h"
+#include "base/queues/overload_log.h"
 #include "node/answers.h"
 #include "node/auth/audit.h"
 #include "node/auth/gate.h"
+#include "node/clients/load_meter.h"
 #include "node/clients/traffic.h"
 
 namespace kvbus::node {
@@ -13,7 +16,12 @@ class Clients {
   public:
     Clients(const Config& config, Replies& port, Traffic& traffic, const Gate& gate, Audit& audit,
             Answers& answers)
-        : config_(config), port_(port), traffic_(traffic), gate_(gate), audit_(audit), answers_(answers) {}
+        : config_(config), port_(port), traffic_(traffic), gate_(gate), audit_(audit), answers_(answers) {
+        answers_.on_load([this](const Asker& asker, std::size_t bytes) { note_large_reply(asker, bytes); },
+                         [this](const Asker& asker, Refusal reason, std::string_view message) {
+                             note_refusal(asker, reason, message);
+                         });
+    }
 
     void serve(Instant now, const Asker& asker, const wire::ConnectionsRequest& request);
     void set_api_clients(ApiClients* clients) { api_clients_ = clients; }
@@ -23,8 +31,16 @@ class Clients {
         if (api_clients_ != nullptr) api_clients_->note_user(api_connection, audit_.name_of(by));
     }
 
+    void note_request(Instant now, const Asker& asker, const wire::Request& request, std::size_t bytes) {
+        if (load_.is_sample()) sample(now, asker, request, bytes);
+    }
+    [[nodiscard]] OverloadLog& overload() { return overload_; }
+    void add_overload_figures(wire::NodeStatus& status) const;
+    void add_load_shares(Instant now, wire::NodeStatus& status) const;  // These name keys and users.
+
     // Counts the requests that were answered since the last call.
     void settle(Instant now) {
+        overload_.tick(settled_ = now);
         if (traffic_.is_settled()) return;
         traffic_.settle(now, [this, now](const Burst& burst, Duration took) { log_slow(now, burst, took); });
     }
@@ -33,6 +49,10 @@ class Clients {
     [[nodiscard]] ConnectionList list(Instant now) const;
     void add_api_clients(Instant now, std::vector<ClientConnection>& all) const;
     void close(const Asker& asker, std::uint64_t id);
+    [[nodiscard]] std::string name_of(const Asker& asker) const;
+    void sample(Instant now, const Asker& asker, const wire::Request& request, std::size_t bytes);
+    void note_large_reply(const Asker& asker, std::size_t bytes);
+    void note_refusal(const Asker& asker, Refusal reason, std::string_view message);
     void log_slow(Instant now, const Burst& burst, Duration took);
 
     const Config& config_;
@@ -44,6 +64,9 @@ class Clients {
     ApiClients* api_clients_ = nullptr;
     LogGate slow_gate_{std::chrono::seconds{1}};
     Instant listed_ = never;
+    Instant settled_{};
+    LoadMeter load_;
+    OverloadLog overload_{"member " + config_.name};
 };
 
 }  // namespace kvbus::node

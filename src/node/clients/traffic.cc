@@ -29,6 +29,10 @@ machine::KeySpan keys_of_request(const Operation& operation) {
 
 }  // namespace
 
+machine::KeySpan keys_of(const wire::Request& request) {
+    return std::visit([](const auto& body) { return keys_of_request(body); }, request.body);
+}
+
 Burst* Traffic::Frame::begin(const wire::Request& request, wire::RequestType type, CredentialId by,
                              bool is_alone) {
     Burst& burst = traffic_.take_unused();
@@ -38,8 +42,7 @@ Burst* Traffic::Frame::begin(const wire::Request& request, wire::RequestType typ
     burst.requests = burst.bytes = 0;
     burst.by = by;
     burst.is_of_api = is_of_api_;
-    const machine::KeySpan keys =
-        std::visit([](const auto& body) { return keys_of_request(body); }, request.body);
+    const machine::KeySpan keys = keys_of(request);
     burst.keys.key = keys.key.substr(0, logged_key_bytes);
     burst.keys.range_end = keys.range_end.substr(0, logged_key_bytes);
     burst_ = is_alone ? nullptr : &burst;

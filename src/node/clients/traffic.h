@@ -37,6 +37,9 @@ struct Burst {
     machine::OwnedSpan keys{};  // Holds the first request's keys, truncated.
 };
 
+// Returns the keys of a request, or the first ones of a transaction. Most other requests have none.
+[[nodiscard]] machine::KeySpan keys_of(const wire::Request& request);
+
 class Ticket {
   public:
     Ticket() = default;
@@ -50,6 +53,8 @@ class Ticket {
         return *this;
     }
     ~Ticket();
+
+    [[nodiscard]] const Burst* burst() const { return burst_; }
 
   private:
     Burst* burst_ = nullptr;

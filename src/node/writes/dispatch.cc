@@ -42,14 +42,17 @@ void Writes::admit(Instant now, const machine::Command& command, PendingWrite&& 
 
     sometimes(Sometimes::write_queued);
     const Flow flow = flow_of(write.asker);
-    const std::uint64_t cost = write.cost(), queue_max = cost_max(config_, answers_, queue_eighths);
+    // The queue also gets the memory that the window does not use.
+    const std::uint64_t window_max = cost_max(config_, answers_, window_eighths);
+    const std::uint64_t queue_max =
+        cost_max(config_, answers_, queue_eighths) + window_max - std::min(window_max, cost_in_flight());
+    const std::uint64_t cost = write.cost();
     first_queued_deadline_ = std::min(first_queued_deadline_, write.deadline);
-    queue_.push(flow, cost, {wire::OwnedCommand(command), std::move(write)});
+    queue_.push(flow, cost, {wire::OwnedCommand(command), std::move(write), now});
     if (queue_.cost() <= queue_max) return;
-    backlog_limit_.note_excess(now);
     // Each search for the excess visits all flows, so it frees space for several writes.
     for (const HeldWrite& held : queue_.take_excess(queue_max - queue_max / 16)) {
-        answers_.fail(held.write, Code::overloaded,
+        answers_.shed(held.write, Refusal::node_memory,
                       "the member has no memory for more writes in flight; try again later");
     }
 }
@@ -60,9 +63,17 @@ bool Writes::fits_window(Instant now) const {
            in_flight < window_.limit(now);
 }
 
+// One window is in flight, and the next is at hand when it completes.
+WriteCredit Writes::credit(Instant now) const {
+    const std::uint64_t memory = cost_max(config_, answers_, queue_eighths);
+    // Without a leader there is no window. A transaction that only reads must not wait behind stuck writes.
+    return {.window = replica_.role.leader ? 2 * window_.limit(now) : memory, .memory = memory};
+}
+
 void Writes::dispatch_queued(Instant now) {
     while (!queue_.empty() && may_dispatch(now)) {
         HeldWrite held = queue_.pop();
+        overload_.note_wait(now - held.queued);
         if (held.write.deadline <= (queue_.empty() ? now : earliest_feasible_deadline(now))) {
             refuse_as_late(held.write);
             continue;
@@ -164,7 +175,7 @@ void Writes::refuse_as_late(const PendingWrite& write) {
         return answers_.fail(write, Code::unavailable, "there is no leader; nothing was applied");
     }
     sometimes(Sometimes::write_shed);
-    answers_.fail(write, Code::overloaded, wire::shed_write_message);
+    answers_.shed(write, Refusal::late_write, wire::shed_write_message);
 }
 
 }  // namespace kvbus::node

@@ -11,6 +11,7 @@
 
 #include "base/queues/backlog_limit.h"
 #include "base/queues/fair_queue.h"
+#include "base/queues/overload_log.h"
 #include "node/auth/gate.h"
 #include "node/health/full_disk.h"
 #include "node/leases/clock_notices.h"
@@ -32,7 +33,7 @@ class Writes {
   public:
     Writes(const Config& config, Replica& replica, const Members& members, const Alarms& alarms,
            FullDisk& full_disk, Reads& reads, Gate& gate, Audit& audit, Peers& peers, Answers& answers,
-           ClusterClock& clock, DelegatedLeases& delegated_leases, CatchUpPace& pace)
+           ClusterClock& clock, DelegatedLeases& delegated_leases, CatchUpPace& pace, OverloadLog& overload)
         : config_(config),
           replica_(replica),
           members_(members),
@@ -45,7 +46,8 @@ class Writes {
           answers_(answers),
           clock_(clock),
           delegated_leases_(delegated_leases),
-          pace_(pace) {}
+          pace_(pace),
+          overload_(overload) {}
 
     void serve(Instant now, Asker&& asker, Instant deadline, machine::Command& command);
     void record(Instant now, const machine::UseToken& token);
@@ -75,7 +77,9 @@ class Writes {
     void leader_changed();
     void began_leading(Instant now);
 
+    [[nodiscard]] WriteCredit credit(Instant now) const;
     [[nodiscard]] std::uint64_t proposed() const { return proposed_; }
+    [[nodiscard]] std::size_t queued() const { return queue_.size(); }
     [[nodiscard]] bool any_pending() const {
         return !proposals_.empty() || !forwarding_.empty() || !queue_.empty();
     }
@@ -140,6 +144,7 @@ class Writes {
     ClusterClock& clock_;
     DelegatedLeases& delegated_leases_;
     CatchUpPace& pace_;
+    OverloadLog& overload_;
 
     FairQueue<HeldWrite> queue_;
     BacklogLimit backlog_limit_;

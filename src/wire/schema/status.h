@@ -24,6 +24,13 @@ constexpr Metric counter(const char* name, const char* help) {
     return {"counter", name, help};
 }
 
+// A separate kvetcd has these series too.
+constexpr Metric queued_calls_metric = gauge("queued_calls", "Calls that wait for their turn.");
+constexpr Metric queue_wait_metric =
+    gauge("queue_wait_seconds", "The longest wait of a call for its turn, in the last five to ten seconds.");
+constexpr Metric refusals_metric =
+    counter("refusals_total", "Calls that were refused for load, by the reason.");
+
 void fields(auto& io, Of<Latencies> auto& latencies) {
     io("sum_us", latencies.sum_us);
     io("counts", list(latencies.counts, Latencies::buckets));
@@ -56,6 +63,18 @@ void fields(auto& io, Of<LinkStatus> auto& link) {
     io("send_failures", link.send_failures);
     io("round_trips", link.round_trips);
     io("alarms", list(link.alarms, limits::alarms_max));
+}
+
+void fields(auto& io, Of<RefusalCount> auto& refusals) {
+    io("reason", text(refusals.reason), name_size);
+    io("total", refusals.total);
+    io("recent", refusals.recent);
+}
+
+void fields(auto& io, Of<LoadShare> auto& share) {
+    io("name", share.name);
+    io("calls_per_second", share.calls_per_second);
+    io("bytes_per_second", share.bytes_per_second);
 }
 
 void fields(auto& io, Of<NodeStatus> auto& status) {
@@ -244,6 +263,12 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
     io("slows_writes", status.slows_writes,
        gauge("slows_writes", "1 at a leader that slows the writes down, so that a member can catch up."));
     io("slows_writes_for", text(status.slows_writes_for));
+    io("queued_calls", status.queued_calls, queued_calls_metric);
+    io("queue_wait_us", status.queue_wait_us, queue_wait_metric);
+    io("api_busy_permille", status.api_busy_permille);
+    io("refusals", list(status.refusals, 64, Excess::skipped));
+    io("load_by_client", list(status.load_by_client, load_shares_max, Excess::skipped));
+    io("load_by_prefix", list(status.load_by_prefix, load_shares_max, Excess::skipped));
 }
 
 }  // namespace kvbus::wire

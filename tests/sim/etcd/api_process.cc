@@ -84,6 +84,8 @@ void ApiProcess::turn() {
         gateway.receive(now, {});
     }
     note_leader();
+    const node::WriteCredit credit = replica_.node()->write_credit(now);
+    shared_.set_write_credit(credit.window, credit.memory);
     if (now >= next_tick_) tick(now);
     for (const auto& call : calls_)
         call->transfer();
@@ -120,7 +122,7 @@ void ApiProcess::tick(Instant now) {
 void ApiProcess::draw_pressure() {
     Random& random = clients_.random;
     end_pressure();
-    if (random.chance(0.3)) other_calls_.set(etcd::all_groups_calls_max - random.between(2, 6));
+    if (random.chance(0.3)) other_calls_.set(etcd::admission::node_calls_max - random.between(2, 6));
     if (random.chance(0.6)) return;
     shared_.set_memory(small_memory);
     for (const auto& connection : connections_)
@@ -143,22 +145,29 @@ void ApiProcess::shut_down() {
 }
 
 std::string ApiProcess::leak() const {
-    const auto is_in_use = [](etcd::Admission<etcd::Call> admission) {
-        admission.limit_bytes(1);
-        return admission.in_flight() + admission.waiting() > 0 || !admission.has_capacity();
+    using etcd::admission::Kind;
+    const auto is_in_use = [](const etcd::admission::Lane& lane) {
+        return lane.used().calls + lane.used().cost + lane.waiting() > 0;
     };
     if (!calls_.empty()) return "an open call";
     for (const auto& connection : connections_) {
-        const etcd::Gateway& gateway = connection->gateway;
-        if (is_in_use(gateway.admission)) return "the admission of calls";
-        if (is_in_use(gateway.stream_requests)) return "the admission of stream requests";
-        if (is_in_use(gateway.json_calls) || shared_.json_calls > 0) return "the admission of JSON calls";
-        if (is_in_use(*connection->origin.reads)) return "a read window";
-        if (!gateway.long_lived_calls.empty() || !gateway.timed_calls.empty()) return "a Call";
+        etcd::Gateway& gateway = connection->gateway;
+        const etcd::admission::Account& account = *connection->origin.account;
+        for (const Kind kind : {Kind::write, Kind::read, Kind::stream})
+            if (is_in_use(gateway.admission.lane(kind))) return "a lane to the node";
+        if (is_in_use(gateway.admission.json_calls())) return "the lane of JSON calls";
+        if (is_in_use(gateway.admission.uploads())) return "the lane of uploads";
+        if (is_in_use(account.large_reads)) return "a lane of large reads";
+        for (const auto* own : {&account.writes, &account.others}) {
+            if (is_in_use(own->uploads) || is_in_use(own->reads)) return "a lane of a connection";
+            if (own->backlog.open + own->backlog.waiting + own->backlog.queued > 0) return "a backlog";
+        }
+        if (!gateway.calls.empty()) return "a Call";
         if (!gateway.feeds.open.empty()) return "a feed";
     }
     if (shared_.watches > 0 || shared_.watch_key_bytes > 0) return "a watch";
-    for (const etcd::Quota* quota : {&shared_.held_bytes, &shared_.waiting_bytes, &shared_.waiting_calls})
+    for (const etcd::Quota* quota : {&shared_.quotas.request_bytes, &shared_.quotas.waiting_bytes,
+                                     &shared_.quotas.waiting_calls, &shared_.json_calls})
         if (quota->used() > 0) return "a quota";
     for (const etcd::Method& method : etcd::all_methods()) {
         const etcd::MethodStats& calls = shared_.meter.of(method);

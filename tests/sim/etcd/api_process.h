@@ -44,7 +44,7 @@ class ApiProcess : public std::enable_shared_from_this<ApiProcess> {
     const std::uint64_t life_ = replica_.lives();
     etcd::Options options_;
     etcd::SharedState shared_;
-    etcd::Quota::Charge other_calls_{shared_.waiting_calls, std::make_shared<std::size_t>()};
+    etcd::Quota::Charge other_calls_{shared_.quotas.waiting_calls};
     std::map<std::string, std::shared_ptr<FramePipe>, std::less<>> pipes_;  // The keys are addresses.
     std::deque<etcd::Gateway> gateways_;
     std::int64_t highest_revision_ = 0;

@@ -55,8 +55,7 @@ struct EtcdConnection {
     etcd::Gateway& gateway;
     std::int64_t& highest_revision;  // It covers all replies of this process.
     etcd::Origin origin{.host = "client"};
-    etcd::Quota::Charge backlog{gateway.shared.unsent_bytes,
-                                std::make_shared<std::size_t>()};  // It stands for other streams.
+    etcd::Quota::Charge backlog{gateway.shared.unsent_bytes};  // It stands for other streams.
 };
 
 class ClientCall : private etcd::Responder {

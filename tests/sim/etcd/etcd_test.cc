@@ -83,7 +83,7 @@ class EtcdWorld {
         if (calls.size() >= calls_max) return;
         if (calls.size() < usual_calls && random.chance(0.1))
             process.start_calls(random.chance(0.7) ? make_watch : make_keep_alive);
-        if (random.chance(0.005)) process.start_calls(make_range, 2 * etcd::initial_reads);
+        if (random.chance(0.005)) process.start_calls(make_range, 2 * etcd::admission::initial_reads);
         if (random.chance(0.5)) process.start_calls(unary.at(random.below(unary.size())));
     }
 

@@ -56,6 +56,15 @@ class Load:
                 self.process.kill()
         assert self.process.returncode == -signal.SIGKILL, f"the load had exited with status {self.process.returncode}"
 
+    @contextmanager
+    def running(self):
+        """Ends the load after the block."""
+        with self.process:
+            try:
+                yield
+            finally:
+                self.process.kill()
+
     def between(self, first, end):
         return [second for second in self.seconds if first <= second["second"] < end]
 

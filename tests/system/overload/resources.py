@@ -1,5 +1,6 @@
 """Makes one resource of a cluster scarce."""
 import os
+import signal
 import subprocess
 import unittest
 
@@ -36,21 +37,30 @@ def lift_link_limits(case):
     case.sh("tc qdisc replace dev lo root handle 2: pfifo")
 
 
-def mount_slow_disks(case, names, megabytes_per_second):
-    """Returns the directory that has a file system for each name."""
+def mount_slow_disks(case, names, megabytes_per_second, start=None):
+    """Returns the directory that has a file system for each name. `start` gets that directory, and runs before the rate is limited."""
     program = BUILD / "compare/slowdisk"
     if not program.exists() or not all(os.access(device, os.W_OK) for device in ("/dev/fuse", "/dev/loop-control")):
         raise unittest.SkipTest("a slow disk needs root, FUSE and loop devices, and 'tools/comparison/prepare disks'")
     servers = Cluster().__enter__()
     case.addCleanup(servers.__exit__)
+
+    def toggle_limit(name):
+        if start:
+            servers.nodes[name].send_signal(signal.SIGUSR2)
     for name in names:
         servers.sh(f"mkdir {name} {name}.fuse")
         servers.background(name, f"setsid '{program}' {name}.fuse 1 {megabytes_per_second}")
         case.addCleanup(servers.stop, name)
         case.addCleanup(servers.eventually, f"! mountpoint -q {name} || umount {name}")
         servers.eventually(f"test -e {name}.fuse/disk")
+        toggle_limit(name)
         servers.sh(f"mkfs.ext4 -qF -J size=16 {name}.fuse/disk; mount -o loop,noinit_itable {name}.fuse/disk {name}")
     case.addCleanup(case.stop_all)
+    if start:
+        start(servers.dir)
+    for name in names:
+        toggle_limit(name)
     return servers.dir
 
 

@@ -23,6 +23,8 @@ class Uploads(BudgetCase):
         self.link.open(PATHS["Watch"][0], self.request_to_watch(b"first"))
         self.watch = self.link.stream
         self.assertEqual(self.next_answer()[0], Http2.DATA)
+        for _ in range(5):  # These take the turns to upload that a large request of the stream would need.
+            self.link.open(PATHS["Range"][0], struct.pack(">BI", 0, 2_000_000))
         for size in (FRAME_BYTES, 1000, 50):
             while not self.is_refused(size):
                 pass

@@ -5,7 +5,7 @@ target_link_libraries(overload_load PRIVATE kvbus_client kvbus_base PkgConfig::N
 add_dependencies(tests_system overload_load)
 add_dependencies(tests_system-conditions overload_load)
 
-foreach(part abandoned burst callers interruptions streams)
+foreach(part abandoned burst callers interruptions streams waiting)
   kvbus_python_test(overload_${part} system -m unittest overload.${part}_test FIXTURES etcd)
 endforeach()
 
@@ -22,7 +22,7 @@ foreach(members 2 3 4)
   kvbus_overload_test(failover ${members} failover_test)
 endforeach()
 foreach(members 2 4)
-  foreach(part abandoned burst interruptions)
+  foreach(part abandoned burst interruptions waiting)
     kvbus_overload_test(${part} ${members} ${part}_test)
   endforeach()
 endforeach()

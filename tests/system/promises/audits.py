@@ -8,6 +8,7 @@ from harness.cluster import PATIENCE, wait_for
 from promises.observations import NoService, Period
 
 METRIC_AGE_SECONDS = 2  # Members publish their metrics once a second.
+WAIT_SECONDS_MIN = 5
 
 
 def every_member_catches_up(played):
@@ -64,6 +65,20 @@ def no_write_is_on_one_disk_without_a_failure(seen):
             f"nothing had failed at {period.start:.3f}, but the committed entry {sample.committed:.0f} stayed on one disk: {later}"
 
 
+def writers_wait_before_they_are_refused(seen):
+    """Every load waits for its replies. etcd lets a write wait for 7 s, of which a member keeps a part for the commit."""
+    for name, waited in seen.refused.copy():
+        assert waited.seconds >= WAIT_SECONDS_MIN or not seen.is_calm(waited), \
+            f"{name} refused a write after {waited.seconds:.1f} s at {waited.end:.3f}, though nothing had failed"
+
+
+def members_stay_within_their_budgets(played):
+    for name in played.cluster.voters_with_data:
+        metrics = played.cluster.metrics(name)
+        peak, budget = metrics["resident_memory_peak_bytes"], metrics["memory_budget_bytes"]
+        assert peak <= budget, f"{name} took {peak:.0f} bytes of memory, with a budget of {budget:.0f}"
+
+
 def no_stale_store_is_served_without_an_alarm(played):
     """Members that began from empty or old directories may serve only until they hear a member that knows better."""
     cluster = played.cluster
@@ -81,6 +96,6 @@ def no_stale_store_is_served_without_an_alarm(played):
         time.sleep(0.1)
 
 
-UNDER_LOAD = [every_member_catches_up, any_machine_may_be_lost]  # after the operations
-OF_OBSERVATIONS = [every_member_serves, no_write_is_on_one_disk_without_a_failure]  # pure, and all the time
+UNDER_LOAD = [every_member_catches_up, members_stay_within_their_budgets, any_machine_may_be_lost]  # after the operations
+OF_OBSERVATIONS = [every_member_serves, no_write_is_on_one_disk_without_a_failure, writers_wait_before_they_are_refused]  # pure, and all the time
 OF_STALE_DATA = [no_stale_store_is_served_without_an_alarm]  # while `played.stale_members` run from other directories

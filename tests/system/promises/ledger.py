@@ -8,6 +8,7 @@ import grpc
 
 from blackbox.history import Call
 from etcd_api.grpc_client import PATHS, TYPES
+from promises.observations import Period
 
 KEPT = dict(key=b"kept/", range_end=b"kept0")  # No key in this range is ever deleted.
 BYTES_PER_SECOND = 8e6  # More than a narrow link carries, and little enough for the watches of the test.
@@ -44,12 +45,14 @@ class Ledger:
 
     def write(self, member, method, requests, stopped=None):
         """Sends all requests at once, and does not repeat them. With `stopped`, paces the caller. Returns how many succeeded."""
-        known, succeeded, size = self.newest, 0, 0
+        known, succeeded, size, begun = self.newest, 0, 0, time.monotonic()
         for fields, (future, request_bytes) in [(fields, self._begin(member, method, fields)) for fields in requests]:
             size += request_bytes
             try:
                 reply = future.result()
-            except grpc.RpcError:
+            except grpc.RpcError as error:
+                if error.code() == grpc.StatusCode.RESOURCE_EXHAUSTED and "space exceeded" not in error.details():
+                    self.played.note_refusal(member, Period(begun, time.monotonic()))
                 continue
             succeeded += 1
             revision = reply.header.revision

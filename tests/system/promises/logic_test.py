@@ -3,7 +3,7 @@ import math
 import unittest
 from collections import Counter
 
-from promises.audits import every_member_serves, no_write_is_on_one_disk_without_a_failure
+from promises.audits import every_member_serves, no_write_is_on_one_disk_without_a_failure, writers_wait_before_they_are_refused
 from promises.choices import SIZES, Plan, possible_pairs
 from promises.observations import LogSample, Observations, Period
 from promises.rounds import TABLES
@@ -68,3 +68,10 @@ class Audits(unittest.TestCase):
         self.check(every_member_serves, "n2 served no read",
                    [late, dict(unserved={("n2", 150): 210}), late | dict(stalls=[Period(11, 13)] * 2 + [Period(30, 40)])],
                    [dict(unserved={("n2", 10): 16}), dict(unserved={("n2", 95): 205}), late | dict(stalls=[Period(11, 13), Period(14, 16)])])
+
+
+class Refusals(unittest.TestCase):
+    def test_only_an_early_refusal_without_a_failure_is_a_violation(self):
+        writers_wait_before_they_are_refused(observed(refused=[("m1", Period(10, 16)), ("m1", Period(150, 151))]))
+        with self.assertRaisesRegex(AssertionError, "m1 refused a write after 2.0 s"):
+            writers_wait_before_they_are_refused(observed(refused=[("m1", Period(10, 12))]))

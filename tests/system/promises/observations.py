@@ -36,6 +36,7 @@ class Observations:
     stand_ins: list[tuple[float, str]] = field(default_factory=list)  # when a member's log said so
     unserved: dict[tuple[str, float], float] = field(default_factory=dict)  # by member and first attempt of a read, the end of the latest attempt
     log_samples: list[LogSample] = field(default_factory=list)
+    refused: list[tuple[str, Period]] = field(default_factory=list)  # writes that a member refused for load
     excused: set[float] = field(default_factory=set)  # the moments that excuse() has accepted
 
     @property

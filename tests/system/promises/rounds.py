@@ -12,7 +12,7 @@ from harness.cluster import PATIENCE, wait_for
 from promises import audits, operations
 from promises.choices import label_of
 from promises.cluster import DEFAULT_HEARTBEAT_MS
-from promises.layouts import LAYOUTS
+from promises.layouts import LAYOUTS, older_member
 from promises.ledger import Ledger
 from promises.limits import LIMITS
 from promises.loads import LOADS
@@ -103,6 +103,10 @@ class DrawnRound(Round):
         self.seen.whole[-1] = Period(self.seen.whole[-1].start, time.monotonic())
         yield
         self.settle()
+
+    def note_refusal(self, member, period):
+        if older_member not in self.plan.choices:  # Releases before 0.30 refuse a queue of a few seconds.
+            self.seen.refused.append((member, period))
 
     def await_measurements(self):
         now = time.monotonic()

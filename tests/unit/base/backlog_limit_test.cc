@@ -23,34 +23,41 @@ class Backlog : public ::testing::Test {
     Instant now_{std::chrono::hours{1}};
 };
 
-TEST_F(Backlog, ABurstMayTakeFourSecondsAndALastingOverloadOne) {
-    EXPECT_EQ(after({100, 100}, 400), 400U);
-    EXPECT_EQ(after({100}, 401), 100U);
+TEST_F(Backlog, ABurstMayTakeSevenSecondsAndALastingOverloadOne) {
+    EXPECT_EQ(after({100, 100}, 700), 700U);
+    EXPECT_EQ(after({100}, 701), 100U);
     EXPECT_EQ(after({100}, 300), 100U);
     EXPECT_EQ(after({100, 100, 100}, 90), 100U);
-    EXPECT_EQ(after({100, 100}, 50), 400U);
+    EXPECT_EQ(after({100, 100}, 50), 700U);
 }
 
 TEST_F(Backlog, AnExcessOverAnotherLimitIsAnOverloadToo) {
-    EXPECT_EQ(after({100, 100}, 300), 400U);
+    EXPECT_EQ(after({100, 100}, 300), 700U);
     limit_.note_excess(now_);
     EXPECT_EQ(after({100}, 300), 100U);
 }
 
+TEST_F(Backlog, AnOverloadHasToBeProvedAnew) {
+    EXPECT_EQ(after({100, 100}, 701), 100U);
+    for (int second = 1; second < 19; ++second)
+        EXPECT_EQ(after({100}, 300), 100U);
+    EXPECT_EQ(after({100, 100, 100}, 300), 700U);
+}
+
 TEST_F(Backlog, AStallRefusesNothing) {
     EXPECT_EQ(after({1, 0, 0, 1, 100}, 1000), UINT64_MAX);
-    EXPECT_EQ(after({100}, 300), 400U);
-    EXPECT_EQ(after({1, 0, 0, 1}, 300), 400U);
+    EXPECT_EQ(after({100}, 300), 700U);
+    EXPECT_EQ(after({1, 0, 0, 1}, 300), 700U);
 }
 
 TEST_F(Backlog, AnOverloadOutlastsAQueueThatIsEmptyForAMoment) {
-    EXPECT_EQ(after({100, 100}, 401), 100U);
+    EXPECT_EQ(after({100, 100}, 701), 100U);
     limit_.note_empty(now_);
     EXPECT_EQ(after({100}, 10), 100U);
 }
 
 TEST_F(Backlog, AnEmptyQueueForgetsTheRate) {
-    EXPECT_EQ(after({1, 1}, 1), 4U);
+    EXPECT_EQ(after({1, 1}, 1), 7U);
     limit_.note_empty(now_);
     EXPECT_EQ(after({100}, 1000), UINT64_MAX);
 }

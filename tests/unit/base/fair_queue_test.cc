@@ -64,6 +64,18 @@ TEST(FairQueue, NewcomersDoNotStarveTheOthers) {
     EXPECT_NE(order.find('L'), std::string::npos);
 }
 
+TEST(FairQueue, AnErasedItemTakesItsEmptyFlowAndHostAlong) {
+    FairQueue<char> queue;
+    const auto only = queue.push({1, 1}, 3 * one_turn, 'x');
+    push_all(queue, {2, 1}, 10, "abc");
+    EXPECT_EQ(queue.pop(), 'a') << "the other host is now among the regulars";
+    queue.erase(only);
+    EXPECT_FALSE(queue.has_host(1));
+    queue.erase(queue.push({2, 1}, 10, 'd'));
+    EXPECT_EQ(queue.cost(), 20U);
+    EXPECT_EQ(pop_some(queue), "bc");
+}
+
 TEST(FairQueue, TheExcessIsTheNewestOfTheLongestFlow) {
     FairQueue<char> queue;
     push_all(queue, {1, 1}, 10, "12345");

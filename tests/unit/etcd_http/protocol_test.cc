@@ -28,13 +28,16 @@ struct Echo final : Receiver {
         if (head.target != "/later") responder->respond(200, Content::text, "<" + body + ">");
     }
     [[nodiscard]] bool wants_more() const override { return head.target != "/full"; }
-    [[nodiscard]] std::size_t held_bytes() const override { return body.size(); }
+    [[nodiscard]] std::size_t granted_bytes() const override {
+        return granted - std::min(granted, body.size());
+    }
     void drained() override { ++drains; }
     void detach() override { responder = nullptr; }
 
     RequestHead head;
     Responder* responder;
     std::string body;
+    std::size_t granted = 0;  // the size of the body, once that has its turn
     int drains = 0;
 };
 
@@ -46,6 +49,7 @@ struct Peer {
                                      std::make_shared<Echo>(std::move(head), responder));
                              },
                          .wake = [] {},
+                         .holds_back = [this] { return holds_back; },
                          .drops = [](const RequestHead& head) { return head.target == "/drop"; }})) {}
 
     // Returns all that the server then has to say.
@@ -61,6 +65,7 @@ struct Peer {
         return all;
     }
 
+    bool holds_back = false;
     std::vector<std::shared_ptr<Echo>> requests;
     std::unique_ptr<Protocol> protocol;
 };
@@ -188,6 +193,31 @@ TEST(Http2, OpensTheWindowOnlyForAReceiverThatWantsMore) {
     const std::string said = peer.send(bytes), increment = "\0\0\xbb\x80"s;
     EXPECT_THAT(said, HasSubstr(frame(window_update, 0, 3, increment)));
     EXPECT_THAT(said, Not(HasSubstr(frame(window_update, 0, 1, increment))));
+}
+
+TEST(Http2, HoldsBackNewRequestsAndGrantsAMessageWhole) {
+    const auto number = [](std::uint32_t value) {
+        std::string bytes(4, '\0');
+        wire::store_big_endian(bytes.data(), value);
+        return bytes;
+    };
+    const std::string acknowledgement = frame(settings, 1, 0, "");
+    Peer peer(make_http2);
+    peer.send(preface + acknowledgement + open_stream(1, "/b") + frame(data, 0, 1, std::string(5000, 'x')));
+    peer.holds_back = true;
+    EXPECT_EQ(peer.send(""),
+              frame(settings, 0, 0, "\0\4"s + number(1024)) + frame(window_update, 0, 1, number(5000)));
+
+    Echo& echo = *peer.requests.at(0);
+    echo.granted = 20'000;
+    echo.responder->resume_reading();
+    EXPECT_EQ(peer.send(acknowledgement), frame(window_update, 0, 1, number(15'000)));
+    EXPECT_EQ(peer.send(frame(data, 0, 1, std::string(15'000, 'x'))), "")
+        << "the window must not stay larger";
+    EXPECT_EQ(peer.send(frame(data, 0, 1, std::string(600, 'x'))), frame(window_update, 0, 1, number(600)));
+
+    peer.holds_back = false;
+    EXPECT_EQ(peer.send(""), frame(settings, 0, 0, "\0\4"s + number(2 << 20)));
 }
 
 TEST(Http2, ReadsAPaddedHeaderBlockInSeveralFramesHoweverItIsCut) {

@@ -17,7 +17,6 @@ class WebSocketCall : public testing::Test {
         void receive(std::string_view piece) override { body += piece; }
         void end_of_body() override {}
         [[nodiscard]] bool wants_more() const override { return is_hungry; }
-        [[nodiscard]] std::size_t held_bytes() const override { return 0; }
         void drained() override {}
         void detach() override { is_detached = true; }
 

@@ -43,6 +43,34 @@ TEST_F(Doctor, FindsNothingInAHealthyCluster) {
     EXPECT_EQ(found(), "");
 }
 
+TEST_F(Doctor, NamesTheShortResourceAndWhoCausesAnOverload) {
+    node(1).load_by_client = {{"cron at 10.0.0.8", 5, 1000}, {"app at 10.0.0.9", 3, 1000}};
+    node(2).load_by_client = {{"app at 10.0.0.9", 4, 1000}};
+    node(1).load_by_prefix = {{"/jobs/", 12, 3000}};
+    node(1).refusals = {{"backlog", 100, 0}};
+    node(2).queue_wait_us = 1'000'000;
+    EXPECT_EQ(found(), "");
+
+    node(2).queue_wait_us = 2'500'000;
+    EXPECT_THAT(found(),
+                testing::MatchesRegex(
+                    "overload: calls wait up to 2500 ms at n2: .* the network is short. Most load comes from "
+                    "app at 10.0.0.9 .7 calls and .*, cron at 10.0.0.8 .*, and is on /jobs/ .12 calls .*"));
+    node(3).sync_us = 60'000;
+    EXPECT_THAT(found(), testing::HasSubstr("the disk of n3 is short"));
+    node(2).api_busy_permille = 800;
+    EXPECT_THAT(found(), testing::HasSubstr("the processor of n2 is short"));
+    node(1).memory_pressure = 3;
+    EXPECT_THAT(found(), testing::HasSubstr("the memory of n1 is short"));
+}
+
+TEST_F(Doctor, BlamesNoResourceForALimitOnOneKindOfCall) {
+    node(1).refusals = {{"workers", 100, 7}};
+    EXPECT_EQ(found(), "overload: n1 has just refused 7 calls (workers)\n");
+    node(1).refusals = {{"overload", 100, 7}};
+    EXPECT_THAT(found(), testing::HasSubstr("7 calls (overload): processors and disks have time to spare"));
+}
+
 TEST_F(Doctor, FindsSettingsThatDifferInMoreThanSpelling) {
     survey_[0].answer->settings = {{"history-bytes", "1MiB"}};
     survey_[1].answer->settings = {{"history-bytes", "1048576"}};

@@ -77,6 +77,30 @@ TEST_F(Dispatch, AWriteThatExpiresInTheQueueIsRefusedAndNeverApplied) {
     EXPECT_EQ(version_of(cluster_, 1, "k"), 0U);
 }
 
+TEST_F(Dispatch, TheStatusCountsQueuedAndRefusedWrites) {
+    hold_disks(true);
+    flood(1, 10);
+    cluster_.request(1, "late", within(100ms, put(1, "k", "v")));
+    cluster_.advance(150ms);
+    const wire::NodeStatus status = cluster_.node(1).status(cluster_.now());
+    EXPECT_EQ(status.queued_calls, 7U);
+    EXPECT_EQ(std::ranges::find(status.refusals, "late_write", &wire::RefusalCount::reason)->total, 1U);
+    commit_once();
+    EXPECT_GE(cluster_.node(1).status(cluster_.now()).queue_wait_us, 150'000U);
+}
+
+TEST_F(Dispatch, AGatewaysCreditFollowsTheWindowAndFitsTheQueue) {
+    const WriteCredit idle = cluster_.node(1).write_credit(cluster_.now());
+    flood(1, idle.memory / large_value_.size());
+    EXPECT_EQ(version_of(cluster_, 1, "flood"), idle.memory / large_value_.size());
+    EXPECT_GT(cluster_.node(1).write_credit(cluster_.now()).window, 10 * idle.window);
+    cluster_.advance(60s);
+    EXPECT_LT(cluster_.node(1).write_credit(cluster_.now()).window, 2 * idle.window);
+    cluster_.cut(3);
+    cluster_.advance(3s);
+    EXPECT_EQ(cluster_.node(3).write_credit(cluster_.now()).window, idle.memory);
+}
+
 TEST_F(Dispatch, AWriteThatExpiresBeforeItsBatchIsProposedLeavesTheBatch) {
     cluster_.request(1, "late", within(100ms, put(1, "late", "v")));
     cluster_.request(1, "patient", put(1, "patient", "v"));

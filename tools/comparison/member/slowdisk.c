@@ -1,6 +1,6 @@
 // A disk in memory that is as slow as a cheap cloud volume: one file for a loop device, served by one thread.
 //   slowdisk MOUNTPOINT FLUSH_MS MB_PER_SECOND
-// SIGUSR1 makes the next flush stall.
+// SIGUSR1 makes the next flush stall. SIGUSR2 lifts the limit on the rate, or restores it.
 #define FUSE_USE_VERSION 31
 #include <fuse.h>
 #include <signal.h>
@@ -13,7 +13,11 @@ enum { stall_seconds = 3, bytes_per_sleep_min = 1 << 16 };
 
 static char* disk;
 static int flush_ms, bytes_per_us;
-static volatile sig_atomic_t must_stall;
+static volatile sig_atomic_t must_stall, is_unlimited;
+
+static void toggle_limit(int number) {
+    is_unlimited = !is_unlimited;
+}
 
 static void request_stall(int number) {
     must_stall = 1;
@@ -45,7 +49,7 @@ static int write_disk(const char* path, const char* from, size_t size, off_t at,
     static size_t bytes_since_sleep;
     size = within_disk(size, at);
     memcpy(disk + at, from, size);
-    if ((bytes_since_sleep += size) >= bytes_per_sleep_min) {
+    if (!is_unlimited && (bytes_since_sleep += size) >= bytes_per_sleep_min) {
         usleep(bytes_since_sleep / bytes_per_us);
         bytes_since_sleep = 0;
     }
@@ -66,6 +70,7 @@ int main(int argc, char** argv) {
     flush_ms = atoi(argv[2]);
     bytes_per_us = atoi(argv[3]);
     signal(SIGUSR1, request_stall);
+    signal(SIGUSR2, toggle_limit);
     const struct fuse_operations operations = {.getattr = get_attributes,
                                                .open = open_uncached,
                                                .read = read_disk,

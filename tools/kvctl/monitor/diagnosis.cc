@@ -7,6 +7,7 @@
 #include "config/setting_values.h"
 #include "kvctl/go_duration.h"
 #include "kvctl/memory/breakdown.h"
+#include "kvctl/monitor/load_report.h"
 #include "kvctl/text_forms.h"
 #include "wire/archive.h"
 
@@ -43,6 +44,7 @@ class Diagnosis {
             check_capacity(node->status);
             check_speed(node->status);
         }
+        if (const auto overload = load_report_of(survey_).overload) findings_.push_back(*overload);
         check_clocks();
         check_versions();
         check_held_level();

@@ -54,8 +54,9 @@ void add_doctor_command(CLI::App& app, Command& chosen) {
          "The command checks for unreachable members, a quorum without margin, links that work one way, "
          "copied\n"
          "data directories, alarms, disks and memory that are nearly full, slow disks, clock skew,\n"
-         "mixed releases, unsuitable filesystems and an archive that is behind. For root it also finds\n"
-         "settings that differ and an unfinished key rotation. It changes nothing.\n\n"
+         "overload, mixed releases, unsuitable filesystems and an archive that is behind. For root it also\n"
+         "finds who causes an overload, settings that differ and an unfinished key rotation. It changes "
+         "nothing.\n\n"
          "Example: kvctl doctor"},
         doctor);
 }

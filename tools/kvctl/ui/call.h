@@ -80,5 +80,6 @@ using UiReply = Result<JsonObject>;
 [[nodiscard]] UiReply ui_leases(const UiCall& call);
 [[nodiscard]] UiReply ui_locks(const UiCall& call);
 [[nodiscard]] UiReply ui_members(const UiCall& call);
+[[nodiscard]] UiReply ui_load(const UiCall& call);
 
 }  // namespace kvbus::kvctl

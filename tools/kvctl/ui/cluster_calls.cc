@@ -1,4 +1,4 @@
-// The calls about leases, locks and members.
+// The calls about leases, locks, members and their load.
 #include <algorithm>
 #include <map>
 #include <vector>
@@ -8,6 +8,7 @@
 #include "kvctl/each_endpoint.h"
 #include "kvctl/lease_lookup.h"
 #include "kvctl/monitor/examination.h"
+#include "kvctl/monitor/load_report.h"
 #include "kvctl/ui/call.h"
 #include "machine/line.h"
 
@@ -52,6 +53,14 @@ std::string queue_json(Client& client, std::vector<KeyValue>& queue) {
             .add("token", kv.create_revision.value)
             .text();
     });
+}
+
+std::string finding_json(const Finding& finding) {
+    return JsonObject()
+        .add("kind", finding.kind)
+        .add("what", finding.what)
+        .add("wayOut", finding.remedy)
+        .text();
 }
 
 }  // namespace
@@ -142,13 +151,6 @@ UiReply ui_members(const UiCall& call) {
             .add("alarms", alarm_types(status))
             .text();
     };
-    const auto finding_json = [](const Finding& finding) {
-        return JsonObject()
-            .add("kind", finding.kind)
-            .add("what", finding.what)
-            .add("wayOut", finding.remedy)
-            .text();
-    };
     std::vector<std::string> rows;
     std::ranges::transform(seen.nodes, std::back_inserter(rows), member_json);
     for (const PeerStatus& witness : witnesses_in(seen.nodes)) {
@@ -161,6 +163,38 @@ UiReply ui_members(const UiCall& call) {
     return JsonObject()
         .add_raw("members", json_array(rows, std::identity{}))
         .add_raw("findings", json_array(seen.findings, finding_json));
+}
+
+UiReply ui_load(const UiCall& call) {
+    const Result<MemberList> list = members_as_advertised(call.globals);
+    if (!list) return list.error();
+    const Survey nodes = survey(call.client, list->members);
+    const LoadReport report = load_report_of(nodes);
+    const auto share_json = [](const wire::LoadShare& share) {
+        return JsonObject()
+            .add_bytes("name", share.name, false)
+            .add("calls", share.calls_per_second)
+            .add("bytes", share.bytes_per_second)
+            .text();
+    };
+    const auto queue_json = [](const MemberAnswer<MemberReport>& node) {
+        JsonObject queue;
+        queue.add("name", node.member.name);
+        if (!node.answer) return queue.add("error", node.answer.error().message).text();
+        const wire::NodeStatus& status = node.answer->status;
+        std::uint64_t refused = 0;
+        for (const wire::RefusalCount& each : status.refusals)
+            refused += each.recent;
+        return queue.add("calls", status.queued_calls)
+            .add("waitMs", status.queue_wait_us / 1000)
+            .add("refused", refused)
+            .text();
+    };
+    return JsonObject()
+        .add_raw("queues", json_array(nodes, queue_json))
+        .add_raw("clients", json_array(report.clients, share_json))
+        .add_raw("prefixes", json_array(report.prefixes, share_json))
+        .add_raw("overload", report.overload ? finding_json(*report.overload) : "null");
 }
 
 }  // namespace kvbus::kvctl

@@ -40,7 +40,8 @@ constexpr UiRoute ui_routes[] = {{"/api/state", ui_state},
                                  {"/api/revert", ui_revert, true},
                                  {"/api/leases", ui_leases},
                                  {"/api/locks", ui_locks},
-                                 {"/api/members", ui_members}};
+                                 {"/api/members", ui_members},
+                                 {"/api/load", ui_load}};
 
 http::Response refused_with(unsigned status, const std::string& why) {
     return {.status = status, .body = why + "\n"};

@@ -26,7 +26,7 @@ export function addressOf({ view = "keys", chosen, pane, at, filter = {} }) {
 export function placeInAddress() {
   const fields = Object.fromEntries([...location.hash.matchAll(/[#&](\w+)=([^&]*)/g)].map(([, name, value]) => [name, decoded(value)]));
   return {
-    view: ["changes", "leases", "locks", "members"].includes(fields.view) ? fields.view : "keys",
+    view: ["changes", "leases", "locks", "members", "load"].includes(fields.view) ? fields.view : "keys",
     chosen: { name: fields.key || (fields.folder ?? ""), isFolder: !fields.key },
     pane: fields.pane === "history" ? "history" : "value",
     at: /^\d{1,15}$/.test(fields.rev) ? Number(fields.rev) : 0,

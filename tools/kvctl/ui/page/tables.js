@@ -1,4 +1,4 @@
-// The views of leases, locks and members.
+// The views of leases, locks, members and their load.
 import { call } from "./api.js";
 import { shown, sizeText } from "./bytes.js";
 import { action, byId, counted, durationText, element, grouped, linkTo } from "./dom.js";
@@ -31,6 +31,12 @@ function candidate({ key, value, lease, token }) {
   return element("span", {}, keyLink(key, value ? shown(atob(value)) : `lease ${lease}`), " ", quiet(`token ${token}`));
 }
 
+const findingList = findings => element("ul", { className: "findings" }, ...findings.map(({ kind, what, wayOut }) =>
+  element("li", {}, element("b", { className: "wrong" }, kind), ` ${what}`, element("p", { className: "quiet" }, wayOut))));
+
+const shareTable = (title, shares) => table([title, "Calls a second", "Bytes a second"], shares.map(({ name, calls = 0, bytes = 0 }) =>
+  [element("code", {}, shown(atob(name))), grouped(calls), sizeText(bytes)]));
+
 const views = {
   leases: reply => paged("leases", "lease", reply, table(["Lease", "TTL", "Left", "Keys"], reply.rows.map(row =>
     [element("code", {}, row.lease), durationText(row.granted), durationText(row.left), row.count ? listOf(row.keys.map(key => keyLink(key)), row.count) : quiet("none")]))),
@@ -45,8 +51,14 @@ const views = {
       member.role === "witness" ? "" : member.lag === undefined ? "unknown" : `${grouped(member.lag)} ${member.lag === 1 ? "entry" : "entries"}`,
       member.revision && String(member.revision), member.version && sizeText(member.memory ?? 0), member.version, member.endpoint])),
     element("h2", {}, "Findings of kvctl doctor"),
-    findings.length === 0 ? element("p", {}, "Nothing found.") : element("ul", { className: "findings" }, ...findings.map(({ kind, what, wayOut }) =>
-      element("li", {}, element("b", { className: "wrong" }, kind), ` ${what}`, element("p", { className: "quiet" }, wayOut))))],
+    findings.length === 0 ? element("p", {}, "Nothing found.") : findingList(findings)],
+  load: ({ queues, clients, prefixes, overload }) => [
+    element("h2", {}, "Load of the last seconds"),
+    overload ? findingList([overload]) : element("p", {}, "No call waits for long, and none is refused."),
+    table(["Member", "Queued calls", "Longest wait", "Refused calls"], queues.map(({ name, error, calls = 0, waitMs = 0, refused = 0 }) => [element("b", {}, name),
+      ...error ? [element("span", { className: "wrong", title: error }, "unreachable"), "", ""] : [grouped(calls), `${grouped(waitMs)} ms`, grouped(refused)]])),
+    ...clients.length === 0 ? [element("p", { className: "quiet" }, "Root sees here which clients and keys have had calls lately.")]
+      : [element("h2", {}, "By client"), shareTable("Client", clients), element("h2", {}, "By key prefix"), shareTable("Prefix", prefixes)]],
 };
 
 export function clearTable() {
