@@ -29,6 +29,7 @@ class Client::Impl {
     // For a gateway: as Client(shared, token), with what the gateway knows of its own client.
     [[nodiscard]] static std::unique_ptr<Client> acting_as(Client& shared, client::Identity identity,
                                                            client::Scope scope);
+    void set_scope(const client::Scope& scope) { scope_ = scope; }
     // Waits until a watch without a revision has one, so that it misses no later write.
     void await_start(Watch::Impl& watch);
     [[nodiscard]] const std::vector<std::string>& endpoints() const { return *endpoints_; }  // of the options

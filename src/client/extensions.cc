@@ -18,6 +18,10 @@ std::unique_ptr<Client> acting_as(Client& shared, Identity identity, Scope scope
     return Client::Impl::acting_as(shared, std::move(identity), std::move(scope));
 }
 
+void set_scope(Client& client, const Scope& scope) {
+    Client::Impl::of(client).set_scope(scope);
+}
+
 void note_cancellation(Client& client) {
     if (Loop* loop = Client::Impl::of(client).loop()) loop->note_cancellation();
 }

@@ -25,6 +25,8 @@ namespace kvbus::client {
 [[nodiscard]] Result<void> check_key_file(const std::string& path);
 // As Client(shared, token), with what a gateway knows of its own client.
 [[nodiscard]] std::unique_ptr<Client> acting_as(Client& shared, Identity identity, Scope scope = {});
+// For a client of acting_as() that serves many calls of one thread. It applies to the following requests.
+void set_scope(Client& client, const Scope& scope);
 // Makes the client look for writes whose Scope has ended, and cancel them at their nodes.
 void note_cancellation(Client& client);
 // A client that stays on its endpoints uses the other members while none of those can serve.

@@ -91,7 +91,7 @@ Instant Gateway::deadline() const {
 void Gateway::receive(Instant time, const PollSet& polled) {
     iteration_began = time;
     for (client::Driven* loop : client_loops)
-        loop->receive(time, polled);
+        tasks.deliver([&] { loop->receive(time, polled); });
     tasks.run(polled);
     native_streams.turn(polled);
 }

@@ -11,6 +11,7 @@
 #include <kvbus/client.h>
 
 #include "base/log.h"
+#include "base/slot_pool.h"
 #include "etcd/certificates/certificate_users.h"
 #include "etcd/cluster_view.h"
 #include "etcd/monitoring/read_probe.h"
@@ -58,6 +59,7 @@ struct Gateway final : client::Driven {
     const Clock now;
     const NodeLink node;
     BufferShares shares = shared.shares();  // Each tick updates this copy.
+    SlotPool call_slots{CallBatcher::full_batch_cost / request_overhead_cost};
     Feeds feeds;
     NativeStreams native_streams;
     admission::Admission admission;

@@ -18,8 +18,7 @@ namespace kvbus::etcd {
 class Tasks {
   public:
     void post(std::function<void()> task) {
-        if (std::this_thread::get_id() == runner_.load(std::memory_order_relaxed))
-            return own_.push_back(std::move(task));
+        if (is_runner()) return own_.push_back(std::move(task));
         (void)mailbox_.push(std::move(task));
     }
 
@@ -30,6 +29,22 @@ class Tasks {
         return [this, use = std::move(use)](auto result) mutable {
             post([use = std::move(use), result = std::move(result)]() mutable { use(result); });
         };
+    }
+
+    // The same, but `use` runs at once if the result comes from within deliver(), where no other is running.
+    template <class Use>
+    [[nodiscard]] auto on_delivery(Use use) {
+        return [this, use = std::move(use)](auto result) mutable {
+            if (!is_runner() || !std::exchange(is_delivering_, false))
+                return on_loop(std::move(use))(std::move(result));
+            use(result);
+            is_delivering_ = true;
+        };
+    }
+    void deliver(const auto& take_results) {
+        is_delivering_ = true;
+        take_results();
+        is_delivering_ = false;
     }
 
     void poll_for(PollSet& polled) const { polled.add(mailbox_.fd()); }
@@ -45,6 +60,11 @@ class Tasks {
     }
 
   private:
+    [[nodiscard]] bool is_runner() const {
+        return std::this_thread::get_id() == runner_.load(std::memory_order_relaxed);
+    }
+
+    bool is_delivering_ = false;
     std::atomic<std::thread::id> runner_{};
     std::vector<std::function<void()>> own_;
     Mailbox<std::function<void()>> mailbox_{SIZE_MAX};  // The calls and watches in flight bound it.

@@ -30,9 +30,9 @@ struct MethodStats {
 
 class CallMeter {
   public:
-    void started(const Method& method) { ++stats_[index_of(method)].started; }
+    void started(const Method& method) { ++stats_[method.index()].started; }
     void ended(const Method& method, GrpcCode code, Duration time) {
-        MethodStats& stats = stats_[index_of(method)];
+        MethodStats& stats = stats_[method.index()];
         ++stats.handled.at(static_cast<std::size_t>(code));
         if (method.has_reply_stream) return;
         ++stats.duration_counts.at(bucket_of_latency(time));
@@ -40,10 +40,10 @@ class CallMeter {
     }
     void refused(const Method& method, GrpcCode code) {  // The call has not begun, and is not timed.
         started(method);
-        ++stats_[index_of(method)].handled.at(static_cast<std::size_t>(code));
+        ++stats_[method.index()].handled.at(static_cast<std::size_t>(code));
     }
-    [[nodiscard]] const MethodStats& of(const Method& method) const { return stats_[index_of(method)]; }
-    [[nodiscard]] MethodStats& of(const Method& method) { return stats_[index_of(method)]; }
+    [[nodiscard]] const MethodStats& of(const Method& method) const { return stats_[method.index()]; }
+    [[nodiscard]] MethodStats& of(const Method& method) { return stats_[method.index()]; }
 
     std::atomic<std::uint64_t> received_bytes = 0;
     std::atomic<std::uint64_t> sent_bytes = 0;
@@ -52,10 +52,6 @@ class CallMeter {
     std::atomic<std::uint64_t> failed_health_checks = 0;
 
   private:
-    [[nodiscard]] static std::size_t index_of(const Method& method) {
-        return static_cast<std::size_t>(&method - all_methods().data());
-    }
-
     std::vector<MethodStats> stats_{all_methods().size()};
 };
 

@@ -90,8 +90,8 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     // These make callbacks for the client library, to be called once. `use` runs on the loop thread.
     template <class Use>
     [[nodiscard]] auto on_result(Use use) {
-        return gateway_.tasks.on_loop([call = shared_from_this(), use = std::move(use),
-                                       bytes = begin_stream_request()](auto& result) mutable {
+        return gateway_.tasks.on_delivery([call = shared_from_this(), use = std::move(use),
+                                           bytes = begin_stream_request()](auto& result) mutable {
             if (bytes) call->gateway_.admission.lane(admission::Kind::stream).give_back(*bytes);
             if (result.ok()) call->gateway_.cluster.note(result->header);
             if (call->is_open()) use(result);
@@ -119,8 +119,8 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
             if (outcome.index() != 0) return call->finish(std::get<Status>(outcome));
             if (call->is_open()) use(std::get<0>(outcome));
         });
-        const Caller caller{client(),           gateway_, caller_.is_anonymous(), is_abandoned_,
-                            caller_.identity(), scope_,   caller_.endpoints()};
+        const Caller caller{caller_.worker_client(), gateway_, caller_.is_anonymous(), is_abandoned_,
+                            caller_.identity(),      scope_,   caller_.endpoints()};
         auto work = [job = std::move(job), end = std::move(end), caller]() mutable {
             end(caller.is_gone ? decltype(job(caller))(Status(errors::timed_out)) : job(caller));
         };

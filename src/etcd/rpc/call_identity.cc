@@ -16,7 +16,8 @@ CallIdentity::CallIdentity(Call& call, const Method& method, const Origin& origi
                 .port = origin.client->port,
                 .certificate = origin.certificate_name.substr(0, wire::limits::user_name_bytes_max)},
       is_by_certificate_(gateway_.options.tls.names_users && !origin.certificate_name.empty() &&
-                         origin.certificate_name == identity_.certificate) {}
+                         origin.certificate_name == identity_.certificate),
+      actor_(origin.actor) {}
 
 // Users need kvbus-etcd or a gateway key. As in etcd, JSON calls ignore the certificate, possibly a proxy's.
 void CallIdentity::identify(const RequestHead& head) {
@@ -46,7 +47,11 @@ void CallIdentity::act_as(const CertificateUsers::Identity& identity) {
         transition(state_, State::anonymous, identity.is_root ? State::root : State::user);
     identity_.token = identity.token;
     identity_.is_anonymous = gateway_.options.has_users() && is_anonymous();
-    as_caller_ = client::acting_as(is_root() ? *gateway_.root : gateway_.client, identity_, scope_);
+    const std::shared_ptr<Actor> actor = std::move(actor_);
+    if (!actor->client || actor->identity != identity_ || actor->is_root != is_root())
+        *actor = {identity_, is_root(),
+                  client::acting_as(is_root() ? *gateway_.root : gateway_.client, identity_)};
+    as_caller_ = actor->client;
     if (method_.open != nullptr) note_token_accepted();  // needs_authorization() says where it is checked.
     is_pending_ = needs_authorization();
     if (!is_pending_) return;
@@ -57,9 +62,21 @@ void CallIdentity::act_as(const CertificateUsers::Identity& identity) {
 }
 
 void CallIdentity::note_token_accepted() {
-    if (identity_.token.empty() || on_stream_) return;
+    if (identity_.token.empty() || identity_.is_stream) return;
     identity_.is_stream = true;
-    on_stream_ = client::acting_as(gateway_.client, identity_, scope_);
+    KV_CHECK(!own_, "a worker may still use the former client");
+    own_ = client::acting_as(gateway_.client, identity_, scope_);
+}
+
+Client& CallIdentity::token_client() {
+    if (!as_caller_) return gateway_.client;
+    client::set_scope(*as_caller_, scope_);
+    return *as_caller_;
+}
+
+Client& CallIdentity::worker_client() {
+    if (!own_) own_ = client::acting_as(token_client(), identity_, scope_);
+    return *own_;
 }
 
 Client& CallIdentity::lasting_client() {
@@ -82,7 +99,7 @@ void CallIdentity::authorize(std::string_view rule, std::function<void()> then) 
         if (!allowed) return call_.fail(allowed.error());
         then();
     });
-    client::auth_async(*as_caller_, {.serializable = true, .etcd_method = std::string(rule)}, done);
+    client::auth_async(token_client(), {.serializable = true, .etcd_method = std::string(rule)}, done);
 }
 
 // The nodes see only the root key, so they cannot end this call when its user loses the role.

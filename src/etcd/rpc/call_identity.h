@@ -20,9 +20,11 @@ class CallIdentity {
     // A call's token is checked once. After this, client() keeps working when the token has expired.
     void note_token_accepted();
 
-    // Both clients act as the caller, but only token_client() always needs a valid token.
-    [[nodiscard]] Client& client() { return on_stream_ ? *on_stream_ : token_client(); }
-    [[nodiscard]] Client& token_client() { return as_caller_ ? *as_caller_ : gateway_.client; }
+    // Both clients act as the caller, but only token_client() always needs a valid token. The connection's
+    // other calls share them, so use the result at once, and on the loop thread.
+    [[nodiscard]] Client& client() { return own_ ? *own_ : token_client(); }
+    [[nodiscard]] Client& token_client();
+    [[nodiscard]] Client& worker_client();  // As client(), for another thread.
     // The same caller, for requests whose result is needed after the call has ended.
     [[nodiscard]] Client& lasting_client();
     // Returns the endpoints of client(). The first is the local node.
@@ -60,10 +62,11 @@ class CallIdentity {
     const client::Scope& scope_;
     client::Identity identity_;  // constant once the caller is identified, so that workers may read it
     State state_ = State::anonymous;
-    bool is_by_certificate_;   // The certificate names the call's user. identify() may rule that out.
-    bool is_pending_ = false;  // while a node identifies or authorizes the caller, and after a refusal
-    std::unique_ptr<Client> as_caller_;  // null until the caller is identified
-    std::unique_ptr<Client> on_stream_;  // only with a token, after note_token_accepted()
+    bool is_by_certificate_;        // The certificate names the call's user. identify() may rule that out.
+    bool is_pending_ = false;       // while a node identifies or authorizes the caller, and after a refusal
+    std::shared_ptr<Actor> actor_;  // of the connection, until the caller is identified
+    std::shared_ptr<Client> as_caller_;  // null until the caller is identified
+    std::unique_ptr<Client> own_;        // after worker_client(), or note_token_accepted() with a token
     std::unique_ptr<Client> lasting_;    // null until lasting_client()
 };
 

@@ -47,6 +47,7 @@ struct Method {
         if (open != nullptr && has_reply_stream) return admission::Kind::stream;
         return writes ? admission::Kind::write : admission::Kind::read;
     }
+    [[nodiscard]] std::size_t index() const;  // in all_methods()
     // Returns a name such as "KV/Put".
     [[nodiscard]] constexpr std::string_view name() const {
         return grpc_path.substr(grpc_path.rfind('.') + 1);
@@ -54,6 +55,9 @@ struct Method {
 };
 
 [[nodiscard]] std::span<const Method> all_methods();
+inline std::size_t Method::index() const {
+    return static_cast<std::size_t>(this - all_methods().data());
+}
 [[nodiscard]] const Method* find_grpc_method(std::string_view path);
 [[nodiscard]] const Method* find_json_method(std::string_view path);
 

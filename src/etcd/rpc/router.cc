@@ -48,7 +48,7 @@ bool refuses(Gateway& gateway, const Method& method, const RequestHead& head, co
 std::shared_ptr<Receiver> begin_call(Gateway& gateway, const Method& method, RequestHead head,
                                      const Origin& origin, Responder& responder) {
     if (!refuses(gateway, method, head, origin)) {
-        auto call = std::make_shared<Call>(gateway, method, std::move(head), origin, responder);
+        auto call = gateway.call_slots.make_shared<Call>(gateway, method, std::move(head), origin, responder);
         call->start();
         return call;
     }
