@@ -1,5 +1,4 @@
 // HTTP/1.1 and 1.0 (RFC 9112), one request after the other. Boost.Beast parses the requests.
-#include <algorithm>
 #include <array>
 #include <charconv>
 #include <optional>
@@ -9,9 +8,7 @@
 #include <boost/beast/http/parser.hpp>
 
 #include "base/text.h"
-#include "etcd/http/byte_queue.h"
-#include "etcd/http/http.h"
-#include "etcd/http/response_queue.h"
+#include "etcd/http/serial_protocol.h"
 #include "etcd/http/websocket.h"
 
 namespace kvbus::etcd {
@@ -20,28 +17,22 @@ namespace {
 namespace beast = boost::beast::http;
 
 constexpr std::size_t head_bytes_max = 16 << 10;
-constexpr std::size_t read_ahead_max = 64 << 10;
 constexpr std::string_view line_end = "\r\n";
 
 std::string_view view_of(boost::beast::string_view text) {
     return {text.data(), text.size()};
 }
 
-class Http1 final : public Protocol, Responder {
+class Http1 final : public SerialProtocol {
   public:
-    explicit Http1(Host host) : host_(std::move(host)) {}
+    explicit Http1(Host host) : SerialProtocol(std::move(host)) {}
     ~Http1() override { release_receiver(); }
-
-    void consume(std::string_view bytes) override {
-        input_.append(bytes);
-        advance();
-    }
 
     void produce(std::string& out, std::size_t bytes) override {
         advance();
-        output_.move_to(out, bytes);
+        move_output(out, bytes);
         if (!output_.empty()) return;
-        if (output_.take_drained() && request_.receiver) request_.receiver->drained();
+        notify_if_drained();
         advance();
     }
 
@@ -50,11 +41,6 @@ class Http1 final : public Protocol, Responder {
         if (stage_ == Stage::request_line) stage_ = Stage::over;
     }
 
-    [[nodiscard]] std::size_t unsent_bytes() const override { return output_.size(); }
-    // This is backpressure: a client that does not read its responses cannot send further requests.
-    [[nodiscard]] bool wants_input(bool is_output_blocked) const override {
-        return !is_output_blocked && input_.size() < read_ahead_max;
-    }
     [[nodiscard]] std::unique_ptr<Protocol> take_successor() override {
         if (stage_ != Stage::upgrade || !output_.empty()) return nullptr;
         std::unique_ptr<Protocol> websocket = make_websocket(host_, std::move(*upgrade_));
@@ -76,12 +62,11 @@ class Http1 final : public Protocol, Responder {
         bool is_head_only = false;
         bool is_response_begun = false;
         bool is_answered = false;
-        std::shared_ptr<Receiver> receiver;
     };
 
     // --- the request ---
 
-    void advance() {
+    void advance() override {
         while (step()) {
         }
     }
@@ -148,7 +133,7 @@ class Http1 final : public Protocol, Responder {
         if (boost::beast::iequals(message[beast::field::expect], "100-continue"))
             output_.append("HTTP/1.1 100 Continue\r\n\r\n");
         stage_ = Stage::body;
-        request_.receiver = host_.route(std::move(head), *this);
+        receiver_ = host_.route(std::move(head), *this);
     }
 
     void begin_upgrade(RequestHead head) {
@@ -173,11 +158,11 @@ class Http1 final : public Protocol, Responder {
     bool pass_body() {
         if (parser_->is_done()) {
             stage_ = Stage::response;
-            if (request_.receiver) request_.receiver->end_of_body();
+            if (receiver_) receiver_->end_of_body();
             return true;
         }
-        const bool has_receiver = request_.receiver && !request_.is_answered;
-        if (input_.empty() || (has_receiver && !request_.receiver->wants_more())) return false;
+        const bool has_receiver = receiver_ && !request_.is_answered;
+        if (input_.empty() || (has_receiver && !receiver_->wants_more())) return false;
         if (is_within_empty_chunked_body()) return false;
         std::array<char, head_bytes_max> piece;  // Its size also limits chunk headers and trailers.
         const std::string_view input = input_.view().substr(0, piece.size());
@@ -187,7 +172,7 @@ class Http1 final : public Protocol, Responder {
         input_.drop(parsed);
         request_.body_bytes += parsed;
         if (has_receiver && body.size < piece.size())
-            request_.receiver->receive({piece.data(), piece.size() - body.size});
+            receiver_->receive({piece.data(), piece.size() - body.size});
         if (error == beast::error::need_more && input.size() == piece.size())
             refuse(431, "a chunk's header or the trailers have more than 16 KiB");
         if (error && error != beast::error::need_more) refuse(400, error.message());
@@ -208,10 +193,6 @@ class Http1 final : public Protocol, Responder {
         release_receiver();
         if (!request_.is_response_begun) respond(status, Content::text, why + "\n");
         stage_ = Stage::over;
-    }
-
-    void release_receiver() {
-        if (const auto receiver = std::exchange(request_.receiver, nullptr)) receiver->detach();
     }
 
     [[nodiscard]] bool is_last() const { return request_.is_last || is_stopping_; }
@@ -269,13 +250,6 @@ class Http1 final : public Protocol, Responder {
         host_.wake();
     }
 
-    bool is_congested() override { return output_.is_congested(host_.is_output_scarce()); }
-    [[nodiscard]] std::size_t unsent_on_connection() const override { return output_.size(); }
-    void resume_reading() override { host_.wake(); }
-
-    Host host_;
-    ByteQueue input_;
-    ResponseQueue output_;
     Stage stage_ = Stage::request_line;
     Request request_;
     std::optional<beast::request_parser<beast::buffer_body>> parser_;

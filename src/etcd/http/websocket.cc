@@ -8,8 +8,7 @@
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 
-#include "etcd/http/byte_queue.h"
-#include "etcd/http/response_queue.h"
+#include "etcd/http/serial_protocol.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -19,7 +18,6 @@ enum class CloseCode : std::uint16_t { normal = 1000, protocol_error = 1002 };
 
 constexpr unsigned final_bit = 0x80, reserved_bits = 0x70, opcode_bits = 0x0f, mask_bit = 0x80;
 constexpr std::size_t short_length_max = 125, length_in_2_bytes = 126, length_in_8_bytes = 127;
-constexpr std::size_t unread_input_max = 64 << 10;
 
 std::string accept_value_of(const std::string& key) {
     const std::string text = key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";  // RFC 6455, 1.3
@@ -89,9 +87,9 @@ struct IncomingFrame {
     }
 };
 
-class WebSocket final : public Protocol, Responder {
+class WebSocket final : public SerialProtocol {
   public:
-    WebSocket(Host host, WebSocketRequest request) : host_(std::move(host)) {
+    WebSocket(Host host, WebSocketRequest request) : SerialProtocol(std::move(host)) {
         constexpr std::string_view bearer = "Bearer,";
         handshake_ =
             "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
@@ -109,30 +107,21 @@ class WebSocket final : public Protocol, Responder {
     }
     ~WebSocket() override { release_receiver(); }
 
-    void consume(std::string_view bytes) override {
-        input_.append(bytes);
-        advance();
-    }
-
     void produce(std::string& out, std::size_t bytes) override {
         advance();
-        output_.move_to(out, bytes);
+        move_output(out, bytes);
         send_pong();
-        if (output_.take_drained() && receiver_) receiver_->drained();
+        notify_if_drained();
         advance();
     }
 
     void shut_down() override {}  // The server ends the call.
-    [[nodiscard]] std::size_t unsent_bytes() const override { return output_.size(); }
-    [[nodiscard]] bool wants_input(bool is_output_blocked) const override {
-        return !is_output_blocked && input_.size() < unread_input_max;
-    }
     [[nodiscard]] bool is_over() const override { return is_closed_ && output_.empty(); }
 
   private:
     // --- the requests ---
 
-    void advance() {
+    void advance() override {
         while (!is_closed_ && step()) {
         }
         if (!is_closed_) return;
@@ -163,10 +152,6 @@ class WebSocket final : public Protocol, Responder {
         if (frame_->opcode != Opcode::ping) return;
         pong_ = frame_head_of(Opcode::pong, payload.size()) + payload;
         send_pong();
-    }
-
-    void release_receiver() {
-        if (const auto receiver = std::exchange(receiver_, nullptr)) receiver->detach();
     }
 
     // --- the replies ---
@@ -228,16 +213,8 @@ class WebSocket final : public Protocol, Responder {
         host_.wake();
     }
 
-    bool is_congested() override { return output_.is_congested(host_.is_output_scarce()); }
-    [[nodiscard]] std::size_t unsent_on_connection() const override { return output_.size(); }
-    void resume_reading() override { host_.wake(); }
-
-    Host host_;
     std::string handshake_;  // It is empty once it is in the output.
-    std::shared_ptr<Receiver> receiver_;
-    ByteQueue input_;
     std::optional<IncomingFrame> frame_;
-    ResponseQueue output_;
     std::size_t frame_bytes_left_ = 0;  // The last frame in the output lacks so many.
     bool is_fragmented_ = false;
     std::string pong_;  // It waits for the end of that frame.
