@@ -55,14 +55,15 @@ class SharedState {
     Quota json_calls{options.streams_max.value_or(UINT32_MAX)};
     admission::Quotas quotas;
     std::atomic<std::uint64_t> write_credit = UINT64_MAX;  // of each thread; a separate kvetcd gets none
-    Quota queued_calls{0};                                 // Only its sum is of use.
     OverloadLog overload{"etcd's API"};
     CallMeter meter;
     ClientTable clients;
-    std::atomic<std::size_t> watches = 0;
-    std::atomic<std::size_t> paused_watches = 0;
-    std::atomic<std::size_t> unsent_events = 0;  // These remain of the large revisions that are being sent.
-    std::atomic<std::size_t> watch_key_bytes = 0;
+    // These only sum their charges, and have no capacity.
+    Quota queued_calls{0};
+    Quota watches{0};
+    Quota paused_watches{0};
+    Quota unsent_events{0};  // These remain of the large revisions that are being sent.
+    Quota watch_key_bytes{0};
     std::atomic<std::size_t> native_streams = 0;
     std::atomic<int> snapshots = 0;               // These are being created or sent.
     std::atomic<std::uint64_t> user_changes = 0;  // It counts the changes made through this server.

@@ -1,14 +1,16 @@
-// The state of one watch within its stream. Plain data; owned by the loop thread.
+// The state of one watch within its stream. Owned by the loop thread.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "etcd/etcd.pb.h"
-#include "etcd/limits/quota.h"
+#include "etcd/threads/shared_state.h"
 #include "etcd/watch/relayed_watch.h"
 #include "etcd/watch/watch_cursor.h"
+#include "etcd/watch/watch_request.h"
 
 namespace kvbus::etcd {
 
@@ -28,7 +30,17 @@ enum class Notice : std::uint8_t {
 };
 
 struct WatchEntry {
-    WatchId id = 0;
+    WatchEntry(WatchId given_id, pb::WatchCreate given, SharedState& shared)
+        : id(given_id),
+          request(std::move(given)),
+          sent_before(shared.highest_revision_sent()),
+          count(shared.watches),
+          key_bytes(shared.watch_key_bytes) {
+        count.set(1);
+        key_bytes.set(key_bytes_of(request));
+    }
+
+    WatchId id;
     WatchState state = WatchState::starting;
     Notice notice = Notice::next_round;
     pb::WatchCreate request;
@@ -39,6 +51,7 @@ struct WatchEntry {
     RelayedWatch probe;                     // It asks for the store's revision while `relay` waits at a node.
     std::size_t batch_bytes = 0;            // This is the size of the latest batch.
     std::optional<Quota::Charge> reserved;  // It reserves memory for the first batch after a pause.
+    Quota::Charge count, key_bytes;         // its part of the totals of all threads
 };
 
 }  // namespace kvbus::etcd

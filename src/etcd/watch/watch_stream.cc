@@ -14,8 +14,8 @@
 #include "etcd/services/translation.h"
 #include "etcd/watch/large_revision.h"
 #include "etcd/watch/start_queue.h"
-#include "etcd/watch/stream_account.h"
 #include "etcd/watch/watch_request.h"
+#include "wire/watch_limit.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -58,7 +58,8 @@ class WatchStream final : public Handler {
     void tick(Instant now) override {
         if (large_) large_->tick(now);
         resume(resumed_at_once);
-        account_.set_backlog(paused_.size(), large_ ? large_->events_left() : 0);
+        paused_count_.set(paused_.size());
+        unsent_events_.set(large_ ? large_->events_left() : 0);
         if (stop_by_ != never && (now >= stop_by_ || !has_due_notices()))
             return call_.finish(errors::stopped);
         if (now < next_notices_) return;
@@ -120,7 +121,7 @@ class WatchStream final : public Handler {
     [[nodiscard]] bool can_join_starting(const pb::WatchRequest& request) const {
         const pb::WatchCreate& watch = request.create_request();
         if (!request.has_create_request() || refusal_of(watch)) return false;
-        if (key_bytes_of(watch) >= wire::short_watch_bytes) return false;  // The account may refuse it.
+        if (key_bytes_of(watch) >= wire::short_watch_bytes) return false;  // create() may refuse it.
         // A watch with a start revision may bring a full batch, as a resumed one does.
         return watch.start_revision() == 0 || starting_.size() < resumed_at_once;
     }
@@ -128,7 +129,11 @@ class WatchStream final : public Handler {
     void create(pb::WatchCreate request) {
         if (request.key().empty()) request.set_key(open_end());
         if (const auto refusal = refusal_of(request)) return refuse(*refusal);
-        if (!account_.add_watch(key_bytes_of(request), call_.gateway().shares.watch_keys)) {
+        SharedState& shared = call_.gateway().shared;
+        const std::size_t key_bytes = key_bytes_of(request);
+        // A watch with short keys is admitted even beyond the limit.
+        if (key_bytes > wire::short_watch_bytes &&
+            shared.watch_key_bytes.used() + key_bytes > call_.gateway().shares.watch_keys) {
             call_.log().note_refusal(Refusal::streams);
             return refuse(cancel_reason_of(errors::too_many_requests));
         }
@@ -138,10 +143,7 @@ class WatchStream final : public Handler {
                 ++next_id_;
             id = next_id_++;
         }
-        WatchEntry& watch = watches_[id];
-        watch.id = id;
-        watch.sent_before = call_.gateway().shared.highest_revision_sent();
-        watch.request = std::move(request);
+        WatchEntry& watch = watches_.try_emplace(id, id, std::move(request), shared).first->second;
         starting_.add(id);
         try_from(watch, revision_of(watch.request.start_revision()));
     }
@@ -211,7 +213,7 @@ class WatchStream final : public Handler {
             confirm(watch, wanted, call_.gateway().cluster.header().revision);
             return cancel_as_compacted(watch, error);
         }
-        forget(watch.id);
+        watches_.erase(watch.id);
         refuse(cancel_reason_of(call_.caller().note_refusal(status_of(error))));
     }
 
@@ -231,13 +233,8 @@ class WatchStream final : public Handler {
         send(no_watch, std::move(reply));
     }
 
-    void forget(WatchId id) {
-        account_.remove_watch(key_bytes_of(watches_.at(id).request));
-        watches_.erase(id);
-    }
-
     void cancel(WatchId id, pb::WatchReply reply) {
-        forget(id);
+        watches_.erase(id);
         reply.set_canceled(true);
         send(id, std::move(reply));
     }
@@ -472,7 +469,8 @@ class WatchStream final : public Handler {
     }
 
     Call& call_;
-    StreamAccount account_{call_.gateway().shared};
+    Quota::Charge paused_count_{call_.gateway().shared.paused_watches};  // as of the last tick
+    Quota::Charge unsent_events_{call_.gateway().shared.unsent_events};  // the same
     State state_ = State::ready;
     std::map<WatchId, WatchEntry> watches_;
     StartQueue starting_;

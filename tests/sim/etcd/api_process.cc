@@ -165,7 +165,7 @@ std::string ApiProcess::leak() const {
         if (!gateway.calls.empty()) return "a Call";
         if (!gateway.feeds.open.empty()) return "a feed";
     }
-    if (shared_.watches > 0 || shared_.watch_key_bytes > 0) return "a watch";
+    if (shared_.watches.used() > 0 || shared_.watch_key_bytes.used() > 0) return "a watch";
     for (const etcd::Quota* quota : {&shared_.quotas.request_bytes, &shared_.quotas.waiting_bytes,
                                      &shared_.quotas.waiting_calls, &shared_.json_calls})
         if (quota->used() > 0) return "a quota";
