@@ -2,11 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "base/clock.h"
 #include "etcd/monitoring/health.h"
 #include "etcd/monitoring/metrics.h"
-#include "process/machine_memory.h"
-#include "process/open_files.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -28,25 +25,6 @@ HealthState health_state_of(const Gateway& gateway) {
             state.alarms.push_back(etcd_name_of(alarm));
     }
     return state;
-}
-
-std::string metrics_of(const Gateway& gateway) {
-    const bool is_stand_alone = !gateway.options.is_in_process;
-    return metrics_page(
-        {.calls = gateway.shared.meter,
-         .node = gateway.cluster.own_status(),
-         .has_leader = gateway.cluster.has_leader(),
-         .watches = gateway.shared.watches.used(),
-         .paused_watches = gateway.shared.paused_watches.used(),
-         .unsent_events = gateway.shared.unsent_events.used(),
-         .open_files = count_open_files(),
-         .open_files_max = open_files_max(),
-         .quota_bytes = gateway.options.quota_bytes,
-         .resident_bytes = is_stand_alone ? resident_bytes() : 0,
-         .cpu_us = is_stand_alone ? static_cast<std::uint64_t>(to_microseconds(process_cpu_time())) : 0,
-         .certificate = is_stand_alone ? gateway.shared.certificate_expiry.get() : CertificateExpiry{},
-         .overload = is_stand_alone ? &gateway.shared.overload : nullptr,
-         .queued_calls = gateway.shared.queued_calls.used()});
 }
 
 std::optional<Page> counted_health_page(std::string_view path, std::string_view query,
@@ -96,7 +74,7 @@ std::optional<Page> page_at(std::string_view path, std::string_view query, const
                     fmt::format(R"({{"etcdserver":"{0}","etcdcluster":"{0}"}})", etcd_version)};
     if (path == "/metrics")
         return Page{200, Content::text,
-                    metrics_of(gateway) + (gateway.node.metrics ? gateway.node.metrics() : "")};
+                    metrics_page(gateway) + (gateway.node.metrics ? gateway.node.metrics() : "")};
     return counted_health_page(path, query, health_state_of(gateway), gateway.shared.meter);
 }
 

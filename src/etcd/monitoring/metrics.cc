@@ -7,8 +7,11 @@
 
 #include <fmt/format.h>
 
+#include "base/clock.h"
 #include "etcd/version.h"
 #include "http/exposition.h"
+#include "process/machine_memory.h"
+#include "process/open_files.h"
 #include "wire/schema/status.h"
 
 namespace kvbus::etcd {
@@ -91,19 +94,19 @@ void add_client_requests(Exposition& page, const CallMeter& calls) {
     }
 }
 
-void add_watches(Exposition& page, const Measurements& measured) {
-    const MethodStats& streams = measured.calls.of(*find_grpc_method("/etcdserverpb.Watch/Watch"));
+void add_watches(Exposition& page, const SharedState& shared) {
+    const MethodStats& streams = shared.meter.of(*find_grpc_method("/etcdserverpb.Watch/Watch"));
     const auto ended = std::accumulate(streams.handled.begin(), streams.handled.end(), std::uint64_t{0});
     add_gauge(page, "etcd_debugging_mvcc_watch_stream_total", "Open streams of watches.",
               streams.started - ended);
     add_gauge(page, "etcd_debugging_mvcc_watcher_total", "Watches of this server's clients.",
-              measured.watches);
+              shared.watches.used());
     add_gauge(page, "etcd_debugging_mvcc_slow_watcher_total", "Watches that wait until their client reads.",
-              measured.paused_watches);
+              shared.paused_watches.used());
     add_counter(page, "etcd_debugging_mvcc_events_total", "Events sent to watches.",
-                measured.calls.sent_events);
+                shared.meter.sent_events);
     add_gauge(page, "etcd_debugging_mvcc_pending_events_total",
-              "Events that remain of the large revisions that are being sent.", measured.unsent_events);
+              "Events that remain of the large revisions that are being sent.", shared.unsent_events.used());
 }
 
 // A member has the series of these two functions among those of its node.
@@ -127,30 +130,33 @@ void add_overload(Exposition& page, const OverloadLog& overload, std::uint64_t q
                     figures.refusals[index]);
 }
 
-void add_gateway(Exposition& page, const Measurements& measured) {
+void add_gateway(Exposition& page, const Gateway& gateway) {
+    const SharedState& shared = gateway.shared;
     add_gauge(page, "etcd_server_has_leader", "1 while the cluster has a leader.",
-              measured.has_leader ? 1 : 0);
+              gateway.cluster.has_leader() ? 1 : 0);
     add_gauge(page, "etcd_server_version", "The version of etcd's API.", 1,
               fmt::format(R"(server_version="{}")", etcd_version));
     add_gauge(page, "etcd_cluster_version", "The same without its patch number.", 1,
               fmt::format(R"(cluster_version="{}")", etcd_version.substr(0, etcd_version.rfind('.'))));
     add_counter(page, "etcd_server_health_success", "Checks of /health that passed.",
-                measured.calls.passed_health_checks);
+                shared.meter.passed_health_checks);
     add_counter(page, "etcd_server_health_failures", "Checks of /health that failed.",
-                measured.calls.failed_health_checks);
-    add_gauge(page, "process_open_fds", "Open file descriptors.", measured.open_files);
-    add_gauge(page, "process_max_fds", "The limit on open file descriptors.", measured.open_files_max);
-    add_watches(page, measured);
-    add_certificate(page, measured.certificate);
-    if (measured.overload != nullptr) add_overload(page, *measured.overload, measured.queued_calls);
-    add_client_requests(page, measured.calls);
+                shared.meter.failed_health_checks);
+    add_gauge(page, "process_open_fds", "Open file descriptors.", count_open_files());
+    add_gauge(page, "process_max_fds", "The limit on open file descriptors.", open_files_max());
+    add_watches(page, shared);
+    if (!gateway.options.is_in_process) {
+        add_certificate(page, shared.certificate_expiry.get());
+        add_overload(page, shared.overload, shared.queued_calls.used());
+    }
+    add_client_requests(page, shared.meter);
     add_counter(page, "etcd_server_proposals_failed_total",
-                "Writes and transactions that were unavailable or timed out.", failed_writes(measured.calls));
+                "Writes and transactions that were unavailable or timed out.", failed_writes(shared.meter));
     add_counter(page, "etcd_network_client_grpc_received_bytes_total", "Size of clients' requests.",
-                measured.calls.received_bytes);
+                shared.meter.received_bytes);
     add_counter(page, "etcd_network_client_grpc_sent_bytes_total", "Size of replies to clients.",
-                measured.calls.sent_bytes);
-    add_methods(page, measured.calls);
+                shared.meter.sent_bytes);
+    add_methods(page, shared.meter);
 }
 
 void add_raft(Exposition& page, const wire::NodeStatus& node) {
@@ -244,28 +250,29 @@ void add_links(Exposition& page, const std::vector<wire::LinkStatus>& links) {
         page.histogram(round_trips, label("To", link), link.round_trips);
 }
 
-void add_processes(Exposition& page, const Measurements& measured) {
+// A stand-alone kvetcd adds its own process to that of the node.
+void add_processes(Exposition& page, const wire::NodeStatus& node, bool is_stand_alone) {
     add_gauge(page, "process_resident_memory_bytes", "Resident memory of the member.",
-              measured.resident_bytes + measured.node->rss_bytes);
+              node.rss_bytes + (is_stand_alone ? resident_bytes() : 0));
     add_gauge(page, "process_start_time_seconds", "Unix time at which the member started.",
-              (measured.node->time_of_day_ms - measured.node->uptime_ms) / 1000);
+              (node.time_of_day_ms - node.uptime_ms) / 1000);
     constexpr std::string_view cpu = "process_cpu_seconds_total";
     page.describe(cpu, "counter", "CPU time of the member.");
-    page.seconds(cpu, {}, measured.cpu_us + measured.node->cpu_us);
+    page.seconds(cpu, {}, node.cpu_us + (is_stand_alone ? to_microseconds(process_cpu_time()) : 0));
 }
 
 }  // namespace
 
-std::string metrics_page(const Measurements& measured) {
+std::string metrics_page(const Gateway& gateway) {
     Exposition page;
-    add_gateway(page, measured);
-    if (measured.node != nullptr) {
-        add_raft(page, *measured.node);
-        add_store(page, *measured.node, measured.quota_bytes);
-        add_operations(page, *measured.node);
-        add_peers(page, *measured.node);
-        add_links(page, measured.node->links);
-        add_processes(page, measured);
+    add_gateway(page, gateway);
+    if (const wire::NodeStatus* node = gateway.cluster.own_status()) {
+        add_raft(page, *node);
+        add_store(page, *node, gateway.options.quota_bytes);
+        add_operations(page, *node);
+        add_peers(page, *node);
+        add_links(page, node->links);
+        add_processes(page, *node, !gateway.options.is_in_process);
     }
     return std::move(page.text);
 }
