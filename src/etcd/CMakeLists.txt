@@ -34,8 +34,7 @@ kvbus_library(etcd
           rpc/call_identity.cc rpc/call_log.cc rpc/call_output.cc
           rpc/codec.cc rpc/errors.cc rpc/methods.cc rpc/router.cc rpc/workers.cc services/auth.cc services/cluster.cc
           services/downgrade.cc services/hashes.cc services/election.cc services/kv.cc services/lease.cc services/login.cc services/maintenance.cc
-          services/observer.cc services/translation.cc snapshot/older_nodes.cc snapshot/snapshot_source.cc
-          snapshot/snapshot_stream.cc
+          services/observer.cc services/translation.cc snapshot/snapshot_source.cc snapshot/snapshot_stream.cc
           watch/encoded_events.cc watch/feeds.cc watch/relayed_watch.cc watch/watch_cursor.cc watch/watch_stream.cc
           watch/large_revision.cc replies/layout.cc replies/paged_reply.cc
           ranges/paged_calls.cc ranges/key_order_pages.cc ranges/range_stream.cc ranges/record_list.cc limits/request_shape.cc

@@ -1,5 +1,8 @@
 #include "etcd/snapshot/snapshot_source.h"
 
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
 #include <thread>
 #include <utility>
 
@@ -9,6 +12,8 @@
 #include "base/log.h"
 #include "base/random.h"
 #include "client/extensions.h"
+#include "net/descriptor.h"
+#include "wire/backup.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -25,13 +30,52 @@ std::vector<std::string> endpoints_of_all_members(const Caller& caller) {
     return endpoints;
 }
 
+Result<CopiedState> load_backup(const std::string& path) {
+    std::ifstream in(path, std::ios::binary);
+    wire::BackupReader reader(in);
+    const Result<wire::BackupHead> head = reader.head();
+    if (!head) return head.error();
+    wire::ImageReader image({}, head->manifest);
+    for (;;) {
+        const auto chunk = reader.next();
+        if (!chunk) return chunk.error();
+        if (!*chunk) break;
+        if (const Result<void> added = image.add((*chunk)->name, (*chunk)->bytes); !added)
+            return added.error();
+    }
+    Result<machine::Machine> machine = image.finish();
+    if (!machine) return machine.error();
+    return CopiedState{std::move(*machine), head->manifest.meta.membership.voters};
+}
+
+// Loads a backup by way of a temporary file. Errors: those of save_backup(); damaged.
+Result<CopiedState> copy_state(Client& client, const BackupOptions& options) {
+    const char* chosen = std::getenv("TMPDIR");
+    std::string directory = std::string(chosen != nullptr ? chosen : "/var/tmp") + "/kvbus-snapshot.XXXXXX";
+    if (mkdtemp(directory.data()) == nullptr) return system_failure("create " + directory + " (see TMPDIR)");
+    const std::string path = directory + "/backup";
+    const auto saved = client::save_backup(client, path, client::Staleness::as_last_resort, options);
+    Result<CopiedState> state = saved ? load_backup(path) : saved.error();
+    std::error_code ignored;
+    std::filesystem::remove_all(directory, ignored);
+    return state;
+}
+
 }  // namespace
 
-SnapshotSource::SnapshotSource() : request_{.file = random_seed()}, hash_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
+SnapshotSource::SnapshotSource(std::atomic<int>& count)
+    : count_(count), request_{.file = random_seed()}, hash_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
     KV_CHECK(hash_ && EVP_DigestInit(hash_.get(), EVP_sha256()) == 1);
+    ++count_;
+}
+
+SnapshotSource::~SnapshotSource() {
+    if (closer_) close(*closer_);
+    --count_;
 }
 
 Result<wire::DatabasePiece> SnapshotSource::next(const Caller& caller) {
+    if (!closer_) closer_ = client::acting_as(caller.client, caller.identity);
     wire::DatabasePiece end = last_;
     if (!hash_) return end;
     if (last_.file_bytes > 0 && bytes_left() == 0) {
