@@ -24,13 +24,13 @@ kvbus_library(etcd_native SOURCES native/relayed_frames.cc DEPENDS kvbus_wire)
 
 # Shared with kvbus-etcd.
 kvbus_library(etcd_tls
-  SOURCES http/tls.cc certificates/expiry.cc certificates/file_watch.cc
+  SOURCES http/tls.cc certificates/expiry.cc
   DEPENDS kvbus_certificates
   PRIVATE_DEPENDS OpenSSL::SSL)
 
 kvbus_library(etcd
   SOURCES admission/admission.cc cluster_view.cc gateway.cc options.cc pages.cc server.cc certificates/certificate_users.cc
-          monitoring/client_table.cc monitoring/health.cc monitoring/metrics.cc monitoring/read_probe.cc http/connection.cc ports.cc rpc/call.cc
+          monitoring/client_table.cc monitoring/health.cc monitoring/metrics.cc http/connection.cc ports.cc rpc/call.cc
           rpc/call_identity.cc rpc/call_log.cc rpc/call_output.cc
           rpc/codec.cc rpc/errors.cc rpc/methods.cc rpc/router.cc rpc/workers.cc services/auth.cc services/cluster.cc
           services/downgrade.cc services/hashes.cc services/election.cc services/kv.cc services/lease.cc services/login.cc services/maintenance.cc

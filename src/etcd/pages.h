@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "etcd/gateway.h"
-#include "etcd/http/page.h"
+#include "etcd/http/http.h"
 #include "etcd/version.h"
 
 namespace kvbus::etcd {

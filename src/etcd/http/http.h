@@ -41,6 +41,13 @@ enum class Content : std::uint8_t { grpc, json, text };
 // Returns the status line of HTTP/1.1, and the field Content-Type.
 [[nodiscard]] std::string response_head_of(int status, Content content);
 
+// A whole response to a GET.
+struct Page {
+    int status = 200;
+    Content content = Content::text;
+    std::string body;
+};
+
 class Responder {
   public:
     virtual ~Responder() = default;

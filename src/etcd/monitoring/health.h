@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "etcd/http/page.h"
+#include "etcd/http/http.h"
 
 namespace kvbus::etcd {
 
