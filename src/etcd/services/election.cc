@@ -131,9 +131,7 @@ class Candidate final : public Handler {
 
 // As in etcd, a user who may write the key but not read it can break the lock.
 void remove_unread(Call& call, const std::string& key) {
-    call.client().txn_async({.success = {{TxnRemove{key}}}}, call.answer_with([](const TxnResult& removal) {
-        return reply_at<pb::Done>(removal.revision);
-    }));
+    call.client().txn_async({.success = {{TxnRemove{key}}}}, call.answer_with(as_done));
 }
 
 // Removes the key as a read finds it during the call, so that a late removal spares the claim of a later

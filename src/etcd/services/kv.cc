@@ -62,39 +62,31 @@ void answer_range(Call& call, const std::string& key, const GetOptions& options,
     if (!result || !answer_if_it_fits(call, reply_of(*result))) range_in_pages(call, key, options);
 }
 
+bool is_current(const auto& result, Revision revision_min) {
+    if (result) return result->header.revision >= revision_min;
+    const Category category = category_of(result.error().code);
+    return category != Category::unavailable && category != Category::outcome_unknown &&
+           result.error().code != Code::future_revision;
+}
+
 // Reads from the node that the client library chooses, which is a remote one while the local node has no
 // leader, and falls back to the local node. If the answer is older than a revision that this server has sent,
 // `linearizable` is called instead of `use`, so reads at one endpoint never go backwards.
-template <class Value>
-struct SerializableRead {
-    Call& call;
-    std::function<void(const client::ReadTarget&, std::function<void(Result<Value>)>)> send;
-    std::function<void(Result<Value>&)> use;
-    std::function<void()> linearizable;
-    Revision revision_min = call.gateway().shared.highest_revision_sent();
-    void start() const {
-        auto use_first = [read = *this](Result<Value>& result) {
-            if (read.is_current(result)) return read.use(result);
-            client::ReadTarget target{};
-            if (read.call.gateway().cluster.own_status() != nullptr)
-                target.url = read.call.caller().endpoints().front();
-            read.send(target, read.call.on_result([read](Result<Value>& second) {
-                if (read.is_current(second)) return read.use(second);
-                read.linearizable();
-            }));
-        };
-        client::ReadTarget first{};
-        if (!call.gateway().options.is_in_process) first.timeout = first_read_timeout;
-        send(first, call.on_result(std::move(use_first)));
-    }
-
-    [[nodiscard]] bool is_current(const Result<Value>& result) const {
-        if (result) return result->header.revision >= revision_min;
-        const Category category = category_of(result.error().code);
-        return category != Category::unavailable && category != Category::outcome_unknown &&
-               result.error().code != Code::future_revision;
-    }
-};
+void read_with_fallback(Call& call, auto send, auto use, auto linearizable) {
+    const Revision revision_min = call.gateway().shared.highest_revision_sent();
+    auto use_first = [=, &call](auto& result) {
+        if (is_current(result, revision_min)) return use(result);
+        client::ReadTarget target{};
+        if (call.gateway().cluster.own_status() != nullptr) target.url = call.caller().endpoints().front();
+        send(target, call.on_result([=](auto& second) {
+            if (is_current(second, revision_min)) return use(second);
+            linearizable();
+        }));
+    };
+    client::ReadTarget first{};
+    if (!call.gateway().options.is_in_process) first.timeout = first_read_timeout;
+    send(first, call.on_result(std::move(use_first)));
+}
 
 void read_linearizable(Call& call, const std::string& key, GetOptions options) {
     options.serializable = false;
@@ -105,15 +97,14 @@ void read_linearizable(Call& call, const std::string& key, GetOptions options) {
 }
 
 void read_serializable(Call& call, const std::string& key, const GetOptions& options) {
-    SerializableRead<GetResult>{
+    read_with_fallback(
         call,
         [&call, key, options](const client::ReadTarget& target, Client::OnGet done) {
             client::read_page(call.client(), key, options, whole_range_paging(options), std::move(done),
                               target);
         },
         [&call, key, options](Result<GetResult>& result) { answer_range(call, key, options, result); },
-        [&call, key, options] { read_linearizable(call, key, options); }}
-        .start();
+        [&call, key, options] { read_linearizable(call, key, options); });
 }
 
 void answer_txn(Call& call, const std::shared_ptr<const Txn>& txn, bool writes_nothing,
@@ -137,10 +128,9 @@ void run_serializable(Call& call, const std::shared_ptr<const Txn>& txn) {
     const auto send = [&call, txn](const client::ReadTarget& target, Client::OnTxn done) {
         client::read_serializable(call.client(), *txn, target, std::move(done));
     };
-    SerializableRead<TxnResult>{
+    read_with_fallback(
         call, send, [&call, txn](Result<TxnResult>& result) { answer_txn(call, txn, true, result); },
-        [&call, txn] { run_txn(call, txn, true); }}
-        .start();
+        [&call, txn] { run_txn(call, txn, true); });
 }
 
 }  // namespace
@@ -193,9 +183,7 @@ void compact(Call& call, pb::AtRevision& request) {
     // Near the quota a node compacts by itself, which must not fail etcd's procedure for NOSPACE.
     const machine::Compact command{.revision = revision_of(request.revision()),
                                    .accepts_automatic = follows_etcd(call.gateway().options.form)};
-    client::compact_async(call.client(), command, call.answer_with([](const Done& done) {
-        return reply_at<pb::Done>(done.revision);
-    }));
+    client::compact_async(call.client(), command, call.answer_with(as_done));
 }
 
 }  // namespace kvbus::etcd

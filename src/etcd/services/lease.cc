@@ -107,9 +107,7 @@ void grant_lease(Call& call, pb::Grant& request) {
 
 void revoke_lease(Call& call, pb::Lease& request) {
     if (request.id() == 0) return call.caller().authorize([&call] { call.finish(errors::lease_not_found); });
-    call.client().revoke_lease_async(lease_id_of(request.id()), call.answer_with([](const Done& done) {
-        return reply_at<pb::Done>(done.revision);
-    }));
+    call.client().revoke_lease_async(lease_id_of(request.id()), call.answer_with(as_done));
 }
 
 void lease_time_to_live(Call& call, pb::Lease& request) {

@@ -51,4 +51,7 @@ template <class Reply>
     return reply;
 }
 
+// Translates a result of which the client gets only the revision.
+constexpr auto as_done = [](const auto& result) { return reply_at<pb::Done>(result.revision); };
+
 }  // namespace kvbus::etcd
