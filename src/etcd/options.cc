@@ -228,9 +228,6 @@ Result<Options> check_options(const Flags& flags) {
         if (!follows_etcd(options.form) && !wire::tcp_url_of(endpoint))
             return invalid_input("kvbus-endpoints: \"" + endpoint +
                                  "\" is no URL such as tcp://127.0.0.1:4370");
-    if (!options.tls.trusted_ca_file.empty() && !options.has_tls())
-        return invalid_input(
-            "trusted-ca-file: checks no client, since no URL of listen-client-urls begins with https://");
     if (!options.root_key.empty() && options.gateway_key.empty())
         return invalid_input("root-key: needs a gateway-key beside it");
     return options;

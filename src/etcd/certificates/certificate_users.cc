@@ -5,7 +5,6 @@
 
 #include "base/clock.h"
 #include "client/extensions.h"
-#include "etcd/gateway.h"
 
 namespace kvbus::etcd {
 namespace {

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <memory>
 
 #include "etcd/replies/stall_timer.h"
 #include "etcd/rpc/call.h"

@@ -5,7 +5,6 @@
 // Invariant: a subscriber gets each event from its start on, in order. After a move, events may be repeated.
 #pragma once
 
-#include <cstddef>
 #include <functional>
 #include <map>
 #include <memory>
