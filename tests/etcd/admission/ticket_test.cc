@@ -188,6 +188,64 @@ TEST(AdmissionBacklog, AtTheLimitOfStreamsOnlyACallThatLacksTimeIsRefused) {
     EXPECT_EQ(backlog.judge(now, 10s, {7s, 1s}, 100), Refusal::backlog);
 }
 
+TEST(AdmissionBacklog, ALaterBacklogMayBeLongerThanAnEarlierOne) {
+    Backlog backlog;
+    Instant now{1h};
+    const auto judge_after_serving = [&](std::size_t served, std::size_t calls) {
+        backlog.open = backlog.waiting = backlog.queued = calls;
+        for (; served > 0; --served)
+            backlog.note_served();
+        return backlog.judge(now += rate_period, 60s, {7s, 1s}, SIZE_MAX);
+    };
+    for (const std::size_t served : {10, 10, 10, 100, 100})
+        EXPECT_EQ(judge_after_serving(served, 100), std::nullopt);
+    EXPECT_EQ(judge_after_serving(100, 1000), std::nullopt);
+    EXPECT_EQ(judge_after_serving(100, 1200), Refusal::backlog);
+}
+
+TEST_F(Tickets, AConnectionStaysHeldBackUntilItIsNearlyIdleAndMemoryIsAmple) {
+    quotas_.request_bytes.set_capacity(100 * mib);
+    Call& call = begin(stream, 100, false);
+    for (const auto& [bytes, is_held_back] :
+         {std::pair{mib, false}, {9 * mib, true}, {mib, true}, {100, false}}) {
+        EXPECT_TRUE(call.ticket.note_buffered(bytes));
+        EXPECT_EQ(admission_.holds_back(*account_), is_held_back) << bytes;
+    }
+    Quota::Charge others(quotas_.request_bytes);
+    others.set(26 * mib);
+    EXPECT_TRUE(admission_.holds_back(*account_));
+}
+
+TEST_F(Tickets, TheLanesShareTheCallsThatLocksLeave) {
+    Quota::Charge locks(quotas_.waiting_calls);
+    locks.set(node_calls_max - 6);
+    admission_.set_credit({.writes = mib, .reads = mib});
+    for (int count = 0; count < 5; ++count)
+        begin(put);
+    EXPECT_EQ(running(), 2U);
+}
+
+TEST_F(Tickets, ABatchEndsAtItsCostAndANewcomerOvertakesTheRest) {
+    for (int count = 0; count < 100; ++count)
+        calls_.emplace_back(*this, account_, put, 0, true);
+    admission_.serve_calls(3 * request_overhead_cost);
+    EXPECT_EQ(running(), 3U);
+    connect_anew();
+    const Call& newcomer = calls_.emplace_back(*this, account_, put, 0, true);
+    admission_.serve_calls(20 * request_overhead_cost);
+    EXPECT_TRUE(newcomer.has_run);
+}
+
+TEST_F(Tickets, DecodedAndKeptBytesCount) {
+    Call& txn = begin(put);
+    txn.ticket.note_decoded(mib);
+    EXPECT_FALSE(begin(put).has_run);
+    Call& observer = begin(stream);
+    EXPECT_TRUE(observer.ticket.note_kept(mib));
+    EXPECT_FALSE(observer.ticket.note_kept(15 * mib));
+    EXPECT_TRUE(observer.ticket.note_kept(14 * mib)) << "it has shrunk";
+}
+
 TEST_F(Tickets, ASlowUploadDelaysOtherConnectionsForOneTurn) {
     for (int count = 0; count < 10; ++count)
         begin(put, 2 * mib, false);
