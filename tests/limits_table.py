@@ -3,7 +3,7 @@ import pathlib
 import re
 import sys
 
-UNITS = {"": 1, "bytes": 1, "KiB": 1 << 10, "MiB": 1 << 20, "s": 1000, "min": 60_000, "days": 86_400_000}
+UNITS = {"": 1, "bytes": 1, "KiB": 1 << 10, "MiB": 1 << 20, "ms": 1, "s": 1000, "min": 60_000, "days": 86_400_000}
 ROW = re.compile(r"\| [^|]+ \| ([\d,.]+) ?(\w*) \| [^|]* \| `(\S+)` `(\w+)` \|")
 
 
