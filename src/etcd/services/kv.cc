@@ -72,7 +72,7 @@ bool is_current(const auto& result, Revision revision_min) {
 // Reads from the node that the client library chooses, which is a remote one while the local node has no
 // leader, and falls back to the local node. If the answer is older than a revision that this server has sent,
 // `linearizable` is called instead of `use`, so reads at one endpoint never go backwards.
-void read_with_fallback(Call& call, auto send, auto use, auto linearizable) {
+void read_with_fallback(Call& call, const auto& send, const auto& use, const auto& linearizable) {
     const Revision revision_min = call.gateway().shared.highest_revision_sent();
     auto use_first = [=, &call](auto& result) {
         if (is_current(result, revision_min)) return use(result);
