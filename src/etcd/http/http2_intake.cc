@@ -96,9 +96,7 @@ Http2Intake::ErrorCode Http2Intake::begin_frame(std::string_view header) {
         if (frame_.stream % 2 == 0) return NGHTTP2_PROTOCOL_ERROR;
         block_ = frame_;
         block_frames_ = 0;
-        // A dropped request leaves the memory of its path to the next one.
-        head_.target.clear();
-        head_ = {.target = std::move(head_.target)};
+        head_ = {};
     }
     if (block_.stream != 0) {
         expect(Part::header_fragment, frame_.length);
