@@ -44,7 +44,7 @@ class MessageEcho final : public Receiver {
 };
 
 std::shared_ptr<Receiver> route(const RequestHead& head, Responder& responder) {
-    if (head.method == "POST") return std::make_shared<MessageEcho>(head, responder);
+    if (head.is_post) return std::make_shared<MessageEcho>(head, responder);
     responder.respond(404, Content::text, head.target);
     return nullptr;
 }

@@ -29,6 +29,9 @@ class Connection {
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
 
+    void prefetch() const {
+        if (protocol_) protocol_->prefetch();
+    }
     void note_readable() { may_read_ = true; }
     // Reads and writes a bounded amount. Returns nothing once the connection has ended.
     [[nodiscard]] std::optional<Interest> turn();

@@ -22,13 +22,15 @@ std::optional<std::chrono::nanoseconds> parse_grpc_timeout(std::string_view text
 
 }  // namespace
 
-void RequestHead::add_field(std::string_view lower_case_name, std::string_view value) {
+// This runs for each field of each request, and GCC would call a function for each comparison.
+[[gnu::flatten]] void RequestHead::add_field(std::string_view lower_case_name, std::string_view value) {
     constexpr std::string_view bearer = "Bearer ";
     constexpr std::size_t kept_max = 1024;  // No valid path or token is this long.
     const std::string_view name = lower_case_name;
     value = value.substr(0, kept_max);
     if (name == ":method") {
-        method = value;
+        is_post = value == "POST";
+        is_get = value == "GET";
     } else if (name == ":path") {
         // A client may send the whole URL, as it does to a proxy.
         const bool is_absolute = value.starts_with("http://") || value.starts_with("https://");

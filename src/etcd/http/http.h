@@ -22,10 +22,10 @@ constexpr std::size_t stream_unsent_max = 1 << 20;  // A response with more unse
 constexpr std::uint32_t usual_streams_max = 4096;   // Java's client opens a stream for each watch.
 
 struct RequestHead {
-    std::string method;
     std::string target;  // It includes the query.
     std::string token;
     std::optional<std::chrono::nanoseconds> timeout;
+    bool is_post = false, is_get = false;  // the method
     bool has_bad_timeout = false;
     bool is_grpc = false;
     bool needs_leader = false;
@@ -103,6 +103,7 @@ class Protocol {
   public:
     virtual ~Protocol() = default;
 
+    virtual void prefetch() const {}  // Loads the state into the cache.
     virtual void consume(std::string_view bytes) = 0;
     // Appends pending output until `out` has about `bytes` bytes.
     virtual void produce(std::string& out, std::size_t bytes) = 0;

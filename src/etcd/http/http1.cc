@@ -127,7 +127,7 @@ class Http1 final : public SerialProtocol {
         request_.is_last = request_.is_version_1_0 || !parser_->keep_alive();
         request_.is_head_only = message.method() == beast::verb::head;
         if (head.is_grpc) return refuse(505, "gRPC needs HTTP/2");
-        if (boost::beast::iequals(message[beast::field::upgrade], "websocket") && head.method == "GET" &&
+        if (boost::beast::iequals(message[beast::field::upgrade], "websocket") && head.is_get &&
             head.target.starts_with("/v3"))
             return begin_upgrade(std::move(head));
         if (boost::beast::iequals(message[beast::field::expect], "100-continue"))

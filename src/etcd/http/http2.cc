@@ -2,14 +2,15 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <list>
 #include <span>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include <nghttp2/nghttp2.h>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "etcd/admission/constants.h"
 #include "etcd/http/byte_queue.h"
 #include "etcd/http/http.h"
@@ -27,6 +28,7 @@ constexpr std::size_t connection_window_max = 2 * admission::connection_upload_b
 constexpr std::size_t connection_unsent_max = 16 << 20;
 constexpr std::size_t scarce_connection_unsent_max = 16 << 10;
 
+constexpr std::size_t session_bytes = 2816;           // about the size of nghttp2_session, which is opaque
 constexpr std::size_t unsent_control_max = 32 << 20;  // frames other than DATA
 
 nghttp2_nv field(std::string_view name, std::string_view value) {
@@ -139,6 +141,7 @@ class Http2Stream final : public Responder {
     }
 
     std::shared_ptr<Receiver> receiver;
+    std::list<Http2Stream>::iterator position;  // in the list that owns it
 
   private:
     void submit_head(int status, Content content) {
@@ -236,6 +239,11 @@ class Http2 final : public Protocol {
         streams_.clear();
     }
 
+    void prefetch() const override {
+        kvbus::prefetch(*this);
+        kvbus::prefetch(shared_.session, session_bytes);
+    }
+
     void consume(std::string_view bytes) override {
         if (const auto error = intake_.consume(bytes); error != NGHTTP2_NO_ERROR)
             nghttp2_session_terminate_session(shared_.session, error);
@@ -304,8 +312,7 @@ class Http2 final : public Protocol {
     }
 
     Http2Stream* find(std::int32_t id) {
-        const auto found = streams_.find(id);
-        return found == streams_.end() ? nullptr : &found->second;
+        return static_cast<Http2Stream*>(nghttp2_session_get_stream_user_data(shared_.session, id));
     }
     Receiver* receiver_of(std::int32_t id) {
         const Http2Stream* stream = find(id);
@@ -332,7 +339,9 @@ class Http2 final : public Protocol {
     }
 
     void begin_request(std::int32_t id) {
-        Http2Stream& stream = streams_.try_emplace(id, shared_, id).first->second;
+        Http2Stream& stream = streams_.emplace_front(shared_, id);
+        stream.position = streams_.begin();
+        nghttp2_session_set_stream_user_data(shared_.session, id, &stream);
         stream.receiver = shared_.host.route(std::move(intake_.head()), stream);
     }
 
@@ -344,7 +353,7 @@ class Http2 final : public Protocol {
     }
 
     static int on_close(nghttp2_session*, std::int32_t id, std::uint32_t, void* self) {
-        of(self).streams_.erase(id);
+        if (const Http2Stream* stream = of(self).find(id)) of(self).streams_.erase(stream->position);
         return 0;
     }
 
@@ -358,7 +367,7 @@ class Http2 final : public Protocol {
         const nghttp2_settings_entry setting{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, stream_window()};
         nghttp2_submit_settings(shared_.session, NGHTTP2_FLAG_NONE, &setting, 1);
         // A stream may have used more of the wide window than the narrow one has.
-        for (auto& [id, stream] : streams_)
+        for (Http2Stream& stream : streams_)
             stream.open_window(is_narrow_);
     }
 
@@ -370,7 +379,7 @@ class Http2 final : public Protocol {
 
     Multiplex shared_;
     Http2Intake intake_{shared_.host.drops, [this](std::string_view bytes) { pass_to_session(bytes); }};
-    std::unordered_map<std::int32_t, Http2Stream> streams_;
+    std::list<Http2Stream> streams_;
     std::size_t unconsumed_ = 0;  // These bytes are not yet returned to the connection's window.
     bool is_narrow_ = holds_back();
     bool is_broken_ = false;

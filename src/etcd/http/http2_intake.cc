@@ -52,7 +52,8 @@ Http2Intake::Http2Intake(std::function<bool(const RequestHead&)> drops, Pass pas
       inflater_(new_inflater(), nghttp2_hd_inflate_del),
       left_(NGHTTP2_CLIENT_MAGIC_LEN) {}
 
-Http2Intake::ErrorCode Http2Intake::consume(std::string_view bytes) {
+// In a flood, most of the time of a dropped request is spent here.
+[[gnu::flatten]] Http2Intake::ErrorCode Http2Intake::consume(std::string_view bytes) {
     while (error_ == NGHTTP2_NO_ERROR && (!bytes.empty() || left_ == 0)) {
         std::string_view piece = bytes.substr(0, left_);
         bytes.remove_prefix(piece.size());

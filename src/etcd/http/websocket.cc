@@ -101,7 +101,7 @@ class WebSocket final : public SerialProtocol {
             handshake_ += "Sec-WebSocket-Protocol: Bearer\r\n";
         }
         handshake_ += "\r\n";
-        request.head.method = "POST";
+        request.head.is_post = true;
         receiver_ = host_.route(std::move(request.head), *this);
         send_handshake();
     }

@@ -14,22 +14,23 @@ std::string ClientRecord::address() const {
     return (host.find(':') == std::string::npos ? host : '[' + host + ']') + ':' + std::to_string(port);
 }
 
-ClientTable::Entry::Entry(ClientTable& table, int fd, Instant now) : table_(table) {
+ClientTable::Entry::Entry(ClientTable& table, ClientRecord& record, int fd, Instant now)
+    : table_(table), record_(record) {
     const std::string host = remote_address_of(fd);
-    record_->host = host.empty() ? "unknown" : host.substr(0, wire::limits::name_bytes_max);
-    record_->port = remote_port_of(fd);
-    record_->began = now;
+    record_.host = host.empty() ? "unknown" : host.substr(0, wire::limits::name_bytes_max);
+    record_.port = remote_port_of(fd);
+    record_.began = now;
 
     const std::lock_guard lock(table_.mutex_);
     do {  // The numbers wrap around, and an old connection keeps its own.
-        record_->id = std::max(table_.next_id_, first_id);
-        table_.next_id_ = record_->id + 1;
-    } while (!table_.rows_.try_emplace(record_->id, Row{record_, fd}).second);
+        record_.id = std::max(table_.next_id_, first_id);
+        table_.next_id_ = record_.id + 1;
+    } while (!table_.rows_.try_emplace(record_.id, Row{&record_, fd}).second);
 }
 
 ClientTable::Entry::~Entry() {
     const std::lock_guard lock(table_.mutex_);
-    table_.rows_.erase(record_->id);
+    table_.rows_.erase(record_.id);
 }
 
 void ClientTable::note_user(std::uint32_t connection, std::string_view name) {

@@ -4,7 +4,6 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -17,7 +16,7 @@
 
 namespace kvbus::etcd {
 
-// Only the connection's thread changes the figures. Its calls may outlive the connection.
+// Only the connection's thread changes the figures.
 struct ClientRecord {
     class Figure {
       public:
@@ -34,10 +33,10 @@ struct ClientRecord {
     [[nodiscard]] std::string name() const { return "client " + std::to_string(id) + " at " + address(); }
 
     std::uint32_t id = 1;
-    std::string host;
+    std::string host{};
     std::uint16_t port = 0;  // 0 on a Unix socket
     Instant began{};
-    Figure calls, request_bytes, watches, bytes_in, bytes_unread;  // as in ClientConnection
+    Figure calls{}, request_bytes{}, watches{}, bytes_in{}, bytes_unread{};  // as in ClientConnection
 };
 
 class ClientTable {
@@ -45,16 +44,14 @@ class ClientTable {
     // Lists a connection until it is destroyed, which must be before the socket is closed.
     class Entry {
       public:
-        Entry(ClientTable& table, int fd, Instant now);
+        Entry(ClientTable& table, ClientRecord& record, int fd, Instant now);  // Fills in the record.
         ~Entry();
         Entry(const Entry&) = delete;
         Entry& operator=(const Entry&) = delete;
 
-        [[nodiscard]] const std::shared_ptr<ClientRecord>& record() const { return record_; }
-
       private:
         ClientTable& table_;
-        std::shared_ptr<ClientRecord> record_ = std::make_shared<ClientRecord>();
+        ClientRecord& record_;
     };
 
     // The user of a connection is that of its latest token, or else the name in its certificate.
@@ -71,7 +68,7 @@ class ClientTable {
     static constexpr std::uint32_t first_id = 1'000'000'001;
 
     struct Row {
-        std::shared_ptr<const ClientRecord> record;
+        const ClientRecord* record;
         int fd = -1;
         std::string user{};
     };

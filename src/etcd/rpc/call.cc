@@ -34,17 +34,18 @@ std::size_t request_bytes_max_of(const Method& method, const Options& options) {
 
 }  // namespace
 
-Call::Call(Gateway& gateway, const Method& method, RequestHead head, const Origin& origin,
+Call::Call(Gateway& gateway, const Method& method, RequestHead head, std::shared_ptr<Origin> origin,
            Responder& responder)
     : gateway_(gateway),
       method_(method),
       head_(std::move(head)),
-      caller_(*this, method, origin, scope_),
-      ticket_(gateway.admission, origin.account,
+      origin_(std::move(origin)),
+      caller_(*this, method, *origin_, scope_),
+      ticket_(gateway.admission, {origin_, &origin_->account},
               {method.kind(), method.run != nullptr, !head_.is_grpc, method.reads}, gateway.iteration_began,
               [this] { take_turn(); }),
       output_(gateway, method, head_.is_grpc, responder),
-      log_(gateway, method, origin, caller_.identity()),
+      log_(gateway, method, origin_->client, caller_.identity()),
       reader_(head_.is_grpc, request_bytes_max_of(method, gateway.options)) {
     gateway.calls.push_back(this);
 }
@@ -138,6 +139,8 @@ void Call::take_requests() {
 }
 
 void Call::take_turn() {
+    prefetch(*this);
+    prefetch(*origin_);
     if (begin_large_read_) return std::exchange(begin_large_read_, {})();
     take_requests();
 }

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "etcd/http/framing.h"
 #include "etcd/rpc/call_identity.h"
 #include "etcd/rpc/call_log.h"
@@ -40,7 +41,7 @@ struct Caller {
 
 class Call final : public Receiver, public std::enable_shared_from_this<Call> {
   public:
-    Call(Gateway& gateway, const Method& method, RequestHead head, const Origin& origin,
+    Call(Gateway& gateway, const Method& method, RequestHead head, std::shared_ptr<Origin> origin,
          Responder& responder);
     ~Call() override;
     void start();
@@ -92,6 +93,8 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     [[nodiscard]] auto on_result(Use use) {
         return gateway_.tasks.on_delivery([call = shared_from_this(), use = std::move(use),
                                            bytes = begin_stream_request()](auto& result) mutable {
+            prefetch(*call);
+            prefetch(*call->origin_);
             if (bytes) call->gateway_.admission.lane(admission::Kind::stream).give_back(*bytes);
             if (result.ok()) call->gateway_.cluster.note(result->header);
             if (call->is_open()) use(result);
@@ -165,6 +168,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     Gateway& gateway_;
     const Method& method_;
     const RequestHead head_;
+    const std::shared_ptr<Origin> origin_;
     std::size_t position_ = gateway_.calls.size();  // in Gateway::calls
     std::stop_source stop_;  // triggered when the call fails or is abandoned after a request
     client::Scope scope_{.stop = stop_.get_token()};  // start() sets its deadline, if the call has one.

@@ -20,7 +20,8 @@ class CallBatcher {
   public:
     static constexpr std::size_t concurrency_min = 16;
     static constexpr Duration wait_max = std::chrono::milliseconds{3};
-    static constexpr Duration peak_period = std::chrono::milliseconds{100};  // The last two periods count.
+    static constexpr Duration pause_per_caller = std::chrono::microseconds{4};  // A call takes 15 us or more.
+    static constexpr Duration peak_period = std::chrono::milliseconds{100};     // The last two periods count.
 
     static constexpr std::uint64_t full_batch_cost = 5 << 18;  // about a thousand small calls
     static constexpr std::size_t unread_by_node_max = 64 << 10;
@@ -52,6 +53,14 @@ class CallBatcher {
     }
 
     [[nodiscard]] Instant deadline() const { return deadline_; }
+
+    // While a batch fills, each connection would wake the thread for a single call. Returns how long the
+    // thread may ignore its sockets instead: a fraction of the time that it takes to serve one call of each.
+    [[nodiscard]] Duration socket_pause(std::size_t connections) const {
+        const std::size_t callers = std::min(connections, std::max(peak_, peak_before_));
+        if (deadline_ == never || callers < concurrency_min) return {};
+        return callers * pause_per_caller;
+    }
 
   private:
     std::size_t peak_ = 0;

@@ -6,14 +6,14 @@
 
 namespace kvbus::etcd {
 
-CallIdentity::CallIdentity(Call& call, const Method& method, const Origin& origin, const client::Scope& scope)
+CallIdentity::CallIdentity(Call& call, const Method& method, Origin& origin, const client::Scope& scope)
     : call_(call),
       gateway_(call.gateway()),
       method_(method),
       scope_(scope),
-      identity_{.host = origin.host,
-                .connection = origin.client->id,
-                .port = origin.client->port,
+      identity_{.host = origin.client.host,
+                .connection = origin.client.id,
+                .port = origin.client.port,
                 .certificate = origin.certificate_name.substr(0, wire::limits::user_name_bytes_max)},
       is_by_certificate_(gateway_.options.tls.names_users && !origin.certificate_name.empty() &&
                          origin.certificate_name == identity_.certificate),
@@ -47,11 +47,10 @@ void CallIdentity::act_as(const CertificateUsers::Identity& identity) {
         transition(state_, State::anonymous, identity.is_root ? State::root : State::user);
     identity_.token = identity.token;
     identity_.is_anonymous = gateway_.options.has_users() && is_anonymous();
-    const std::shared_ptr<Actor> actor = std::move(actor_);
-    if (!actor->client || actor->identity != identity_ || actor->is_root != is_root())
-        *actor = {identity_, is_root(),
+    if (!actor_.client || actor_.identity != identity_ || actor_.is_root != is_root())
+        actor_ = {identity_, is_root(),
                   client::acting_as(is_root() ? *gateway_.root : gateway_.client, identity_)};
-    as_caller_ = actor->client;
+    as_caller_ = actor_.client;
     if (method_.open != nullptr) note_token_accepted();  // needs_authorization() says where it is checked.
     is_pending_ = needs_authorization();
     if (!is_pending_) return;

@@ -11,7 +11,7 @@ namespace kvbus::etcd {
 
 class CallIdentity {
   public:
-    CallIdentity(Call& call, const Method& method, const Origin& origin, const client::Scope& scope);
+    CallIdentity(Call& call, const Method& method, Origin& origin, const client::Scope& scope);
 
     void identify(const RequestHead& head);  // If that has to wait, Call::take_requests() follows.
     [[nodiscard]] bool is_pending() const { return is_pending_; }
@@ -62,9 +62,9 @@ class CallIdentity {
     const client::Scope& scope_;
     client::Identity identity_;  // constant once the caller is identified, so that workers may read it
     State state_ = State::anonymous;
-    bool is_by_certificate_;        // The certificate names the call's user. identify() may rule that out.
-    bool is_pending_ = false;       // while a node identifies or authorizes the caller, and after a refusal
-    std::shared_ptr<Actor> actor_;  // of the connection, until the caller is identified
+    bool is_by_certificate_;   // The certificate names the call's user. identify() may rule that out.
+    bool is_pending_ = false;  // while a node identifies or authorizes the caller, and after a refusal
+    Actor& actor_;             // of the connection
     std::shared_ptr<Client> as_caller_;  // null until the caller is identified
     std::unique_ptr<Client> own_;        // after worker_client(), or note_token_accepted() with a token
     std::unique_ptr<Client> lasting_;    // null until lasting_client()

@@ -13,17 +13,17 @@ std::string left_out(std::uint64_t lines) {
 
 }  // namespace
 
-CallLog::CallLog(Gateway& gateway, const Method& method, const Origin& origin, const client::Identity& caller)
-    : gateway_(gateway), method_(method), caller_(caller), record_(origin.client) {
+CallLog::CallLog(Gateway& gateway, const Method& method, ClientRecord& record, const client::Identity& caller)
+    : gateway_(gateway), method_(method), caller_(caller), record_(record) {
     gateway_.shared.meter.started(method_);
-    if (!method_.has_request_stream) record_->calls.add(1);
+    if (!method_.has_request_stream) record_.calls.add(1);
 }
 
 void CallLog::note_request(std::size_t bytes) {
     ++gateway_.shared.meter.of(method_).messages_received;
     gateway_.shared.meter.received_bytes += bytes;
-    record_->bytes_in.add(bytes);
-    if (!method_.has_request_stream) record_->request_bytes.add(bytes);
+    record_.bytes_in.add(bytes);
+    if (!method_.has_request_stream) record_.request_bytes.add(bytes);
 }
 
 void CallLog::note_keys(std::string_view key, std::string_view range_end) {
@@ -34,9 +34,9 @@ void CallLog::note_keys(std::string_view key, std::string_view range_end) {
 std::string CallLog::description() const {
     std::string text(method_.name());
     if (!keys_.key.empty()) text += " of " + machine::described(keys_.view());
-    text += ", by " + record_->name();
+    text += ", by " + record_.name();
     if (!caller_.certificate.empty()) text += ", certificate " + caller_.certificate;
-    const std::string user = caller_.token.empty() ? "" : gateway_.shared.clients.user_of(record_->id);
+    const std::string user = caller_.token.empty() ? "" : gateway_.shared.clients.user_of(record_.id);
     return user.empty() ? text : text + ", user " + user;
 }
 
@@ -45,8 +45,8 @@ void CallLog::note_end(GrpcCode code, std::size_t request_bytes, std::uint64_t r
     gateway_.shared.meter.ended(method_, code, took);
     note_watches(0);
     if (!method_.has_request_stream) {
-        record_->calls.subtract(1);
-        record_->request_bytes.subtract(request_bytes);
+        record_.calls.subtract(1);
+        record_.request_bytes.subtract(request_bytes);
     }
     // Streams, locks, logins and maintenance take long by design.
     if (took <= slow_request_min || method_.open != nullptr || method_.need != wire::Need::keys) return;

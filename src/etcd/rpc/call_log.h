@@ -4,20 +4,19 @@
 
 #include "client/extensions.h"
 #include "etcd/gateway.h"
-#include "etcd/rpc/origin.h"
 #include "machine/key_span.h"
 
 namespace kvbus::etcd {
 
 class CallLog {
   public:
-    CallLog(Gateway& gateway, const Method& method, const Origin& origin, const client::Identity& caller);
+    CallLog(Gateway& gateway, const Method& method, ClientRecord& record, const client::Identity& caller);
 
     [[nodiscard]] Instant started() const { return started_; }
-    [[nodiscard]] const ClientRecord& connection() const { return *record_; }
+    [[nodiscard]] const ClientRecord& connection() const { return record_; }
     void note_request(std::size_t bytes);
     void note_keys(std::string_view key, std::string_view range_end);
-    void note_watches(std::size_t count) { record_->watches.add(count - std::exchange(watches_, count)); }
+    void note_watches(std::size_t count) { record_.watches.add(count - std::exchange(watches_, count)); }
     void note_refusal(Refusal reason) const;
     void note_broken_reply(const Status& status) const;
     void note_end(GrpcCode code, std::size_t request_bytes, std::uint64_t reply_bytes);  // Call it once.
@@ -28,7 +27,7 @@ class CallLog {
     Gateway& gateway_;
     const Method& method_;
     const client::Identity& caller_;
-    const std::shared_ptr<ClientRecord> record_;  // It counts the call until note_end().
+    ClientRecord& record_;  // It counts the call until note_end().
     const Instant started_ = gateway_.now();
     machine::OwnedSpan keys_;  // of the request, shortened; empty until note_keys()
     std::size_t watches_ = 0;  // the call's share of those in `record_`

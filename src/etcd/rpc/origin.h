@@ -23,13 +23,13 @@ struct Actor {
     std::shared_ptr<Client> client;
 };
 
+// Calls share it, since they may outlive their connection.
 struct Origin {
-    std::string host;
-    std::string certificate_name{};  // the common name, if the client has sent a certificate
     PortKind port = PortKind::client;
-    std::shared_ptr<ClientRecord> client = std::make_shared<ClientRecord>();
-    std::shared_ptr<Actor> actor = std::make_shared<Actor>();
-    std::shared_ptr<admission::Account> account = std::make_shared<admission::Account>();
+    std::string certificate_name{};  // the common name, if the client has sent a certificate
+    ClientRecord client{};
+    Actor actor{};
+    admission::Account account{};
 };
 
 }  // namespace kvbus::etcd

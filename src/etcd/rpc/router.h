@@ -10,10 +10,10 @@
 namespace kvbus::etcd {
 
 // Implements Host::route.
-[[nodiscard]] std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head, const Origin& origin,
-                                              Responder& responder);
+[[nodiscard]] std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head,
+                                              const std::shared_ptr<Origin>& origin, Responder& responder);
 
 // In a flood, returns true for a gRPC call that route() would refuse, and counts that call.
-[[nodiscard]] bool drops(Gateway& gateway, const RequestHead& head, const Origin& origin);
+[[nodiscard]] bool drops(Gateway& gateway, const RequestHead& head, Origin& origin);
 
 }  // namespace kvbus::etcd

@@ -7,8 +7,8 @@
 #include <netinet/tcp.h>
 #include <pthread.h>
 
-#include "base/clock.h"
 #include "base/hash.h"
+#include "base/prefetch.h"
 #include "etcd/rpc/router.h"
 #include "net/sockets.h"
 
@@ -48,7 +48,10 @@ ApiLoop::ApiLoop(SharedState& shared, const NodeLink& link, std::function<void(c
 void ApiLoop::add(int fd, const TlsContext& tls, PortKind port) {
     ++connection_count_;
     tune(fd, gateway_.shared.unsent_bytes);
-    gateway_.tasks.post([this, fd, tls, port] { adopt(fd, tls, port); });
+    gateway_.tasks.post([this, fd, tls, port] {
+        accepted_.resize(std::max<std::size_t>(accepted_.size(), fd + 1));
+        accepted_[fd] = std::make_unique<Accepted>(*this, fd, tls, port);
+    });
 }
 
 void ApiLoop::update_view(std::function<void(ClusterView&)> update) {
@@ -65,7 +68,7 @@ void ApiLoop::begin() {
 void ApiLoop::close_revoked(const TlsContext& tls) {
     gateway_.tasks.post([this, tls] {
         close_if([&](const Accepted& each) {
-            const TlsStream* stream = each.connection->tls();
+            const TlsStream* stream = each.connection.tls();
             return stream != nullptr && stream->is_revoked_by(tls);
         });
     });
@@ -74,9 +77,10 @@ void ApiLoop::close_revoked(const TlsContext& tls) {
 void ApiLoop::drain() {
     gateway_.tasks.post([this] {
         drain_by_ = monotonic_now() + stop_time_max;
-        for (auto& [fd, accepted] : accepted_) {
-            accepted.connection->shut_down();
-            schedule(fd, accepted);
+        for (const auto& accepted : accepted_) {
+            if (!accepted) continue;
+            accepted->connection.shut_down();
+            schedule(*accepted);
         }
         gateway_.end_long_lived_calls();
     });
@@ -97,8 +101,7 @@ void ApiLoop::run() {
         gateway_.receive(now, polled_);
         if (now >= next_tick_) tick(now);
         gateway_.has_unread_input = false;
-        for (const int fd : std::exchange(due_, {}))
-            serve_connection(fd);
+        serve_due_connections();
         gateway_.send(monotonic_now());
         report();
         busy_ += monotonic_now() - now;
@@ -107,17 +110,19 @@ void ApiLoop::run() {
 
 void ApiLoop::wait() {
     polled_.clear();
-    polled_.add(epoll_.fd());
     gateway_.poll_for(polled_);
-    polled_.wait(due_.empty() ? std::min(next_tick_, gateway_.deadline()) - monotonic_now() : Duration{});
-    if (!polled_.is_ready(epoll_.fd())) return;
+    const Duration timeout =
+        due_.empty() ? std::min(next_tick_, gateway_.deadline()) - monotonic_now() : Duration{};
+    const Duration pause = gateway_.batcher.socket_pause(connection_count_);
+    const bool ignores_sockets = pause > Duration{};
+    if (!ignores_sockets) polled_.add(epoll_.fd());
+    polled_.wait(ignores_sockets ? std::min(timeout, pause) : timeout);
+    if (!ignores_sockets && !polled_.is_ready(epoll_.fd())) return;
     for (const epoll_event& event : epoll_.ready()) {
-        const int fd = event.data.fd;
-        const auto known = accepted_.find(fd);
-        if (known == accepted_.end()) continue;
-        known->second.has_hung_up = (event.events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
-        known->second.connection->note_readable();
-        schedule(fd, known->second);
+        Accepted& accepted = *accepted_.at(event.data.fd);
+        accepted.has_hung_up = (event.events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
+        accepted.connection.note_readable();
+        schedule(accepted);
     }
 }
 
@@ -127,10 +132,10 @@ void ApiLoop::tick(Instant now) {
     gateway_.tick(now,
                   static_cast<std::uint64_t>(std::min(std::exchange(busy_, {}), passed) * 1000 / passed));
     const bool is_migrating = gateway_.is_migrating();
-    close_if([&](const Accepted& each) {
-        if (now >= drain_by_ || (is_migrating && each.port != PortKind::monitoring)) return true;
-        if (now - each.since > silence_max && !each.connection->has_begun()) return true;
-        return !each.connection->tick();
+    close_if([&](Accepted& each) {
+        if (now >= drain_by_ || (is_migrating && each.origin->port != PortKind::monitoring)) return true;
+        if (now - each.since > silence_max && !each.connection.has_begun()) return true;
+        return !each.connection.tick();
     });
     close_slow_readers(now);
 }
@@ -140,95 +145,103 @@ void ApiLoop::report() {
     LoopReport report{.has_begun = next_tick_ != never,
                       .is_migrating = gateway_.is_migrating(),
                       .has_leader = gateway_.cluster.has_leader(),
-                      .is_drained = drain_by_ != never && accepted_.empty(),
+                      .is_drained = drain_by_ != never && connection_count_ == 0,
                       .fatal_error = fatal ? fatal->message : ""};
     if (report == reported_) return;
     reported_ = std::move(report);
     on_report_(reported_);
 }
 
-void ApiLoop::adopt(int fd, const TlsContext& tls, PortKind port) {
-    Accepted& accepted = accepted_.try_emplace(fd, gateway_.shared.unsent_bytes).first->second;
+ApiLoop::Accepted::Accepted(ApiLoop& owner, int socket, const TlsContext& tls, PortKind port)
+    : loop(owner), fd(socket), connection(fd, tls, loop.host_for(*this)) {
+    if (port != PortKind::monitoring) listed.emplace(loop.gateway_.shared.clients, origin->client, fd, since);
+    origin->port = port;
+    origin->account.flow = {hash_bytes(origin->client.host), origin->client.id};
+    origin->account.streams_max = loop.gateway_.options.streams_max.value_or(usual_streams_max);
+    loop.epoll_.control(EPOLL_CTL_ADD, fd, events);
+}
+
+const std::shared_ptr<Origin>& ApiLoop::Accepted::identified_origin() {
+    if (std::exchange(is_identified, true) || connection.tls() == nullptr) return origin;
+    origin->certificate_name = connection.tls()->common_name();
+    loop.gateway_.shared.clients.note_user(
+        origin->client.id, origin->certificate_name.substr(0, wire::limits::user_name_bytes_max));
+    return origin;
+}
+
+Host ApiLoop::host_for(Accepted& accepted) {
     const auto route_request = [this, &accepted](RequestHead head, Responder& responder) {
-        return route(gateway_, std::move(head), origin_of(accepted), responder);
+        return route(gateway_, std::move(head), accepted.identified_origin(), responder);
     };
-    const auto wake = [this, fd, &accepted] {
+    const auto wake = [this, &accepted] {
         count_unsent(accepted);
-        schedule(fd, accepted);
+        schedule(accepted);
     };
-    const auto drops_request = [this, &accepted](const RequestHead& head) {
-        return drops(gateway_, head, origin_of(accepted));
-    };
-    const Host host{
+    return {
         .route = route_request,
         .wake = wake,
         .streams_max = gateway_.options.streams_max.value_or(usual_streams_max),
         .requests = &gateway_.shared.quotas.request_bytes,
         .unsent = &gateway_.shared.unsent_bytes,
-        .holds_back = [this,
-                       &accepted] { return gateway_.admission.holds_back(*origin_of(accepted).account); },
-        .drops = drops_request};
-    accepted.connection = std::make_unique<Connection>(fd, tls, host);
-    accepted.since = monotonic_now();
-    accepted.port = port;
-    if (port != PortKind::monitoring) accepted.listed.emplace(gateway_.shared.clients, fd, accepted.since);
-    epoll_.control(EPOLL_CTL_ADD, fd, accepted.events);
+        .holds_back = [this, &accepted] { return gateway_.admission.holds_back(accepted.origin->account); },
+        .drops = [this,
+                  &accepted](const RequestHead& head) { return drops(gateway_, head, *accepted.origin); }};
 }
 
-const Origin& ApiLoop::origin_of(Accepted& accepted) const {
-    if (accepted.origin) return *accepted.origin;
-    Origin& origin = accepted.origin.emplace(Origin{.port = accepted.port});
-    if (accepted.listed) origin.client = accepted.listed->record();
-    origin.host = origin.client->host;
-    origin.account->flow = {hash_bytes(origin.host), origin.client->id};
-    origin.account->streams_max = gateway_.options.streams_max.value_or(usual_streams_max);
-    const TlsStream* tls = accepted.connection->tls();
-    if (tls != nullptr) origin.certificate_name = tls->common_name();
-    gateway_.shared.clients.note_user(origin.client->id,
-                                      origin.certificate_name.substr(0, wire::limits::user_name_bytes_max));
-    return *accepted.origin;
+void ApiLoop::schedule(Accepted& accepted) {
+    if (!std::exchange(accepted.is_due, true)) due_.push_back(accepted.fd);
 }
 
-void ApiLoop::schedule(int fd, Accepted& accepted) {
-    if (!std::exchange(accepted.is_due, true)) due_.push_back(fd);
+// Most of a small call's time goes to cache misses. Those of the next connection overlap with this one's
+// turn.
+void ApiLoop::serve_due_connections() {
+    const std::vector<int> due = std::exchange(due_, {});
+    const auto at = [&](std::size_t index) {
+        return index < due.size() ? accepted_[due[index]].get() : nullptr;
+    };
+    for (std::size_t index = 0; index < due.size(); ++index) {
+        if (const Accepted* later = at(index + 2)) prefetch(*later);
+        if (const Accepted* next = at(index + 1)) {
+            prefetch(*next->origin);
+            next->connection.prefetch();
+        }
+        if (Accepted* accepted = at(index)) serve(*accepted);
+    }
 }
 
-void ApiLoop::serve_connection(int fd) {
-    const auto known = accepted_.find(fd);
-    if (known == accepted_.end()) return;
-    Accepted& accepted = known->second;
+void ApiLoop::serve(Accepted& accepted) {
     accepted.is_due = false;
-    const auto interest = accepted.connection->turn();
+    const auto interest = accepted.connection.turn();
     if (!interest || (accepted.has_hung_up && !interest->readable)) {
-        warn_of_handshake(*accepted.connection);
-        connection_count_ -= accepted_.erase(fd);
-        return;
+        warn_of_handshake(accepted.connection);
+        return close(accepted.fd);
     }
     count_unsent(accepted);
     const std::uint32_t events =
         EPOLLRDHUP | (interest->readable ? EPOLLIN : 0U) | (interest->writable ? EPOLLOUT : 0U);
-    if (std::exchange(accepted.events, events) != events) epoll_.control(EPOLL_CTL_MOD, fd, events);
+    if (std::exchange(accepted.events, events) != events) epoll_.control(EPOLL_CTL_MOD, accepted.fd, events);
     if (!interest->is_due) return;
-    schedule(fd, accepted);
-    if (accepted.connection->has_unread_input()) gateway_.has_unread_input = true;
+    schedule(accepted);
+    if (accepted.connection.has_unread_input()) gateway_.has_unread_input = true;
 }
 
 // Rounding down keeps small replies from touching the counter that all threads share.
 void ApiLoop::count_unsent(Accepted& accepted) {
     constexpr std::size_t unit = 4 << 10;
-    accepted.unsent.set(accepted.connection->unsent_bytes() / unit * unit);
+    accepted.unsent.set(accepted.connection.unsent_bytes() / unit * unit);
     if (accepted.unsent.amount() == 0) accepted.unread_since = never;
-    if (accepted.listed) accepted.listed->record()->bytes_unread.set(accepted.unsent.amount());
+    accepted.origin->client.bytes_unread.set(accepted.unsent.amount());
 }
 
 void ApiLoop::close_slow_readers(Instant now) {
     const Quota& unsent = gateway_.shared.unsent_bytes;
     if (!unsent.is_scarce()) return;
     std::vector<std::pair<std::size_t, int>> slow;
-    for (auto& [fd, accepted] : accepted_) {
-        if (accepted.unsent.amount() > 0) accepted.unread_since = std::min(accepted.unread_since, now);
-        if (now - accepted.unread_since >= slow_reader_timeout)
-            slow.emplace_back(accepted.unsent.amount(), fd);
+    for (const auto& each : accepted_) {
+        if (!each || each->unsent.amount() == 0) continue;
+        each->unread_since = std::min(each->unread_since, now);
+        if (now - each->unread_since >= slow_reader_timeout)
+            slow.emplace_back(each->unsent.amount(), each->fd);
     }
     if (!unsent.is_exhausted()) return;
     std::ranges::sort(slow, std::greater{});
@@ -239,13 +252,18 @@ void ApiLoop::close_slow_readers(Instant now) {
             log_warn("the client at " + remote_address_of(fd) + " is disconnected: its " +
                      std::to_string(bytes >> 10) +
                      " KiB of unread replies hold memory that other clients wait for");
-        connection_count_ -= accepted_.erase(fd);
+        close(fd);
     }
 }
 
-void ApiLoop::close_if(const std::function<bool(const Accepted&)>& should_close) {
-    connection_count_ -=
-        std::erase_if(accepted_, [&](const auto& each) { return should_close(each.second); });
+void ApiLoop::close(int fd) {
+    accepted_[fd].reset();
+    --connection_count_;
+}
+
+void ApiLoop::close_if(const std::function<bool(Accepted&)>& should_close) {
+    for (const auto& each : accepted_)
+        if (each && should_close(*each)) close(each->fd);
 }
 
 void ApiLoop::warn_of_handshake(const Connection& connection) {

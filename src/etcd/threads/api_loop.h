@@ -8,9 +8,9 @@
 #include <memory>
 #include <optional>
 #include <thread>
-#include <unordered_map>
 #include <vector>
 
+#include "base/clock.h"
 #include "etcd/gateway.h"
 #include "etcd/http/connection.h"
 #include "etcd/rpc/origin.h"
@@ -46,17 +46,20 @@ class ApiLoop {
 
   private:
     struct Accepted {
-        explicit Accepted(Quota& all_unsent) : unsent(all_unsent) {}
+        Accepted(ApiLoop& owner, int socket, const TlsContext& tls, PortKind port);
+        [[nodiscard]] const std::shared_ptr<Origin>& identified_origin();
 
-        Instant since;
-        PortKind port = PortKind::client;
-        std::optional<Origin> origin;  // The first request sets it.
+        ApiLoop& loop;
+        const int fd;
+        const Instant since = monotonic_now();
+        const std::shared_ptr<Origin> origin = std::make_shared<Origin>();
         std::uint32_t events = EPOLLIN | EPOLLRDHUP;
+        bool is_identified = false;  // The first request follows the TLS handshake.
         bool is_due = false;
         bool has_hung_up = false;
-        Quota::Charge unsent;
+        Quota::Charge unsent{loop.gateway_.shared.unsent_bytes};
         Instant unread_since = never;
-        std::unique_ptr<Connection> connection;
+        Connection connection;
         std::optional<ClientTable::Entry> listed;  // unless it only serves monitoring
     };
 
@@ -64,13 +67,14 @@ class ApiLoop {
     void wait();
     void tick(Instant now);
     void report();
-    void adopt(int fd, const TlsContext& tls, PortKind port);
-    [[nodiscard]] const Origin& origin_of(Accepted& accepted) const;
-    void schedule(int fd, Accepted& accepted);
-    void serve_connection(int fd);
+    [[nodiscard]] Host host_for(Accepted& accepted);
+    void schedule(Accepted& accepted);
+    void serve_due_connections();
+    void serve(Accepted& accepted);
     static void count_unsent(Accepted& accepted);
+    void close(int fd);
     void close_slow_readers(Instant now);
-    void close_if(const std::function<bool(const Accepted&)>& should_close);
+    void close_if(const std::function<bool(Accepted&)>& should_close);
     void warn_of_handshake(const Connection& connection);
 
     Gateway gateway_;
@@ -79,7 +83,7 @@ class ApiLoop {
     PollSet polled_;
     Epoll epoll_;
     std::vector<int> due_;
-    std::unordered_map<int, Accepted> accepted_;
+    std::vector<std::unique_ptr<Accepted>> accepted_;  // by descriptor; null for those of others
     std::atomic<std::size_t> connection_count_ = 0;
     Instant next_tick_ = never;  // It is `never` before begin().
     Instant last_tick_{};

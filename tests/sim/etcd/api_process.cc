@@ -152,7 +152,7 @@ std::string ApiProcess::leak() const {
     if (!calls_.empty()) return "an open call";
     for (const auto& connection : connections_) {
         etcd::Gateway& gateway = connection->gateway;
-        const etcd::admission::Account& account = *connection->origin.account;
+        const etcd::admission::Account& account = connection->origin->account;
         for (const Kind kind : {Kind::write, Kind::read, Kind::stream})
             if (is_in_use(gateway.admission.lane(kind))) return "a lane to the node";
         if (is_in_use(gateway.admission.json_calls())) return "the lane of JSON calls";

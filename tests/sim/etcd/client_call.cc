@@ -18,7 +18,7 @@ ClientCall::ClientCall(EtcdClients& clients, EtcdConnection& connection, std::st
     : clients_(clients), connection_(connection) {
     Random& random = clients.random;
     const etcd::Method& found = *std::ranges::find(etcd::all_methods(), method, &etcd::Method::name);
-    head_.method = "POST";
+    head_.is_post = true;
     head_.is_grpc = found.has_reply_stream || random.chance(0.9);
     head_.target = head_.is_grpc ? std::string(found.grpc_path) : "/v3" + std::string(found.json_path);
     head_.needs_leader = random.chance(0.2);

@@ -54,7 +54,7 @@ struct EtcdClients {
 struct EtcdConnection {
     etcd::Gateway& gateway;
     std::int64_t& highest_revision;  // It covers all replies of this process.
-    etcd::Origin origin{.host = "client"};
+    const std::shared_ptr<etcd::Origin> origin{new etcd::Origin{.client = {.host = "client"}}};
     etcd::Quota::Charge backlog{gateway.shared.unsent_bytes};  // It stands for other streams.
 };
 

@@ -75,7 +75,8 @@ TEST_F(WebSocketCall, IsAPostWithTheTokenOfItsSubprotocol) {
     const std::string reply = open("Sec-WebSocket-Protocol: Bearer, secret\r\n");
     EXPECT_THAT(reply, testing::HasSubstr("Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n"));
     EXPECT_THAT(reply, testing::EndsWith("Sec-WebSocket-Protocol: Bearer\r\n\r\n"));
-    EXPECT_EQ(head_.method + " " + head_.token, "POST secret");
+    EXPECT_TRUE(head_.is_post);
+    EXPECT_EQ(head_.token, "secret");
 }
 
 TEST_F(WebSocketCall, IsRefusedBeforeTheUpgrade) {
