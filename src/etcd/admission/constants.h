@@ -14,7 +14,7 @@ namespace kvbus::etcd::admission {
 // The rate of a connection is measured in periods that hold several of the node's batches.
 constexpr Duration rate_period = std::chrono::seconds{1};
 // With so many calls a shorter period does. Small calls that pile up take the processor from their service.
-constexpr std::size_t rate_sample_min = 256;
+constexpr std::size_t rate_sample_min = 64;
 // So many calls may wait only for their own client, without being a backlog.
 constexpr std::size_t slow_senders_max = 16;
 // Callers that wait for their replies never exceed their earlier peak. This part of it allows for jitter.
@@ -27,7 +27,7 @@ constexpr Duration overload_wait_max = std::chrono::milliseconds{250};
 // of a long queue would expire. These two then replace etcd's 7 s and the limit above.
 constexpr std::uint64_t saturated_permille = 900;
 constexpr Duration saturated_wait_max = std::chrono::seconds{1};
-constexpr Duration saturated_overload_wait_max = std::chrono::milliseconds{25};
+constexpr Duration saturated_overload_wait_max = std::chrono::milliseconds{100};
 // Clients that repeat refused calls would keep that limit up, so an overload has to be proved anew.
 constexpr Duration overload_time_max = std::chrono::seconds{20};
 // In each tick, further refusals take the cheapest form, which has no text.
