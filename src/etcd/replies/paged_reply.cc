@@ -33,8 +33,10 @@ class PagedReply final : public Handler {
 
     void tick(Instant now) override {
         // The keys of a sorted range take memory that other clients may need.
-        const bool may_wait = pacer_.awaits_client() && std::ranges::none_of(lists_, &RecordList::is_sorted);
-        if (pacer_.is_stalled(now) && !may_wait) return fail(errors::timed_out);
+        const bool is_in_the_way = call_.gateway().shared.sort_bytes.is_scarce() &&
+                                   std::ranges::any_of(lists_, &RecordList::is_sorted);
+        if (pacer_.is_stalled(now) && (is_in_the_way || !pacer_.awaits_client()))
+            return fail(errors::timed_out);
         if (pacer_.take_renewal(now)) hold_.renew();
         drained();
     }

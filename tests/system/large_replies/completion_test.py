@@ -135,6 +135,8 @@ class Kvetcd(EtcdCase):
 class Long(PodsCase):
     def test_a_stuck_reader_keeps_its_reply_until_a_compaction(self):
         self.run_with_pods()
-        paused = PausedCalls(self, self.ports["m1"], READS)
+        by_age = {"sorted": lambda client: sorted(call(client, "Range", **under(PODS), sort_target="MOD", sort_order="ASCEND").kvs,
+                                                  key=lambda record: record.key)}
+        paused = PausedCalls(self, self.ports["m1"], READS | by_age)
         time.sleep(65)  # A reader counts as stuck after a minute.
         paused.assert_all_return(self.pods)
