@@ -30,19 +30,19 @@ kvbus_library(etcd_tls
 
 kvbus_library(etcd
   SOURCES admission/admission.cc cluster_view.cc gateway.cc options.cc pages.cc server.cc certificates/certificate_users.cc
-          monitoring/client_table.cc monitoring/health.cc monitoring/metrics.cc http/connection.cc ports.cc rpc/call.cc
+          monitoring/client_table.cc monitoring/health.cc monitoring/metrics.cc http/connection.cc rpc/call.cc
           rpc/call_identity.cc rpc/call_log.cc rpc/call_output.cc
           rpc/codec.cc rpc/errors.cc rpc/methods.cc rpc/router.cc rpc/workers.cc services/auth.cc services/cluster.cc
           services/downgrade.cc services/hashes.cc services/election.cc services/kv.cc services/lease.cc services/login.cc services/maintenance.cc
-          services/observer.cc services/translation.cc snapshot/snapshot_source.cc snapshot/snapshot_stream.cc
-          watch/encoded_events.cc watch/feeds.cc watch/relayed_watch.cc watch/watch_cursor.cc watch/watch_stream.cc
+          services/observer.cc services/translation.cc services/snapshot.cc
+          watch/feeds.cc watch/relayed_watch.cc watch/watch_cursor.cc watch/watch_stream.cc
           watch/large_revision.cc replies/layout.cc replies/paged_reply.cc
           ranges/paged_calls.cc ranges/key_order_pages.cc ranges/range_stream.cc ranges/record_list.cc limits/request_shape.cc
-          limits/shared_limits.cc threads/api_loop.cc threads/startup.cc native/native_streams.cc
+          threads/api_loop.cc native/native_streams.cc
   DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_etcd_tls kvbus_bolt kvbus_client_extensions kvbus_config kvbus_process
           kvbus_etcd_native kvbus_listener kvbus_net
   PRIVATE_DEPENDS fmt::fmt OpenSSL::SSL PkgConfig::CRYPT)
-set_source_files_properties(command_line.cc PROPERTIES COMPILE_OPTIONS "${quick_to_compile}")
+set_source_files_properties(main.cc PROPERTIES COMPILE_OPTIONS "${quick_to_compile}")
 
-add_executable(kvetcd main.cc command_line.cc)
+add_executable(kvetcd main.cc)
 target_link_libraries(kvetcd PRIVATE kvbus_etcd CLI11::CLI11 PkgConfig::SYSTEMD)

@@ -62,10 +62,6 @@ bool ClusterView::tick(Instant now) {
     return true;
 }
 
-void ClusterView::refresh_own_status(std::function<void()> done) {
-    ask_status(own_endpoint_, [done = std::move(done)](bool /*has_answered*/) { done(); });
-}
-
 void ClusterView::probe_own_node() {
     if (std::exchange(is_probing_own_node_, true)) return;
     ask_status(own_endpoint_, [this](bool has_answered) {

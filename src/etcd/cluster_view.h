@@ -25,8 +25,8 @@ class ClusterView {
     void note(const Header& header);
     void note(const wire::NodeStatus& status);
     void note(LeaderState state);
-    bool tick(Instant now);                               // Returns whether it has polled the local node.
-    void refresh_own_status(std::function<void()> done);  // `done` follows the answer, or its timeout.
+    bool tick(Instant now);  // Returns whether it has polled the local node.
+    void ask_status(const std::string& endpoint, std::function<void(bool has_answered)> done);
 
     // The header names the local node once that has answered, and any other node before.
     [[nodiscard]] const Header& header() const { return header_; }
@@ -55,7 +55,6 @@ class ClusterView {
   private:
     void probe_own_node();
     void probe_other_node();
-    void ask_status(const std::string& endpoint, std::function<void(bool has_answered)> done);
     void note_answer();
     [[nodiscard]] Duration status_lifetime() const;
     [[nodiscard]] Duration time_since(Instant event, Instant now) const;

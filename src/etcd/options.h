@@ -38,7 +38,7 @@ struct Options {
     MemberForm form = MemberForm::kvd;
     bool is_in_process = false;  // The node is in this process.
     std::uint32_t threads = 1;
-    std::uint64_t retained_revisions = 0;  // RevisionCompactor keeps this many; 0 disables it.
+    std::uint64_t retained_revisions = 0;  // A periodic compaction keeps this many; 0 disables it.
     Duration progress_interval{};
     Duration election_timeout{};
     std::optional<std::uint32_t> streams_max;  // It limits each connection, and all JSON calls together.

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "etcd/monitoring/health.h"
-#include "etcd/monitoring/metrics.h"
 
 namespace kvbus::etcd {
 namespace {

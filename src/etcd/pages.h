@@ -17,6 +17,8 @@ namespace kvbus::etcd {
 [[nodiscard]] std::optional<Page> page_at(std::string_view path, std::string_view query,
                                           const Gateway& gateway);
 
+[[nodiscard]] std::string metrics_page(const Gateway& gateway);  // monitoring/metrics.cc
+
 // Returns NOSPACE, CORRUPT or SPLIT. etcd lacks SPLIT, and its remedies for the others would destroy data.
 [[nodiscard]] std::string_view etcd_name_of(const Alarm& alarm);
 

@@ -4,6 +4,7 @@
 #include <deque>
 #include <mutex>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include <malloc.h>
@@ -12,9 +13,7 @@
 #include "base/clock.h"
 #include "client/extensions.h"
 #include "etcd/ports.h"
-#include "etcd/revision_compactor.h"
 #include "etcd/threads/api_loop.h"
-#include "etcd/threads/startup.h"
 #include "net/sockets.h"
 
 namespace kvbus::etcd {
@@ -23,6 +22,86 @@ namespace {
 // These are for files and for the connections to the nodes. A node in this process keeps 256 from its own
 // clients, and kvctl must still get in.
 constexpr int descriptors_kept = 128, descriptors_kept_with_node = 288;
+constexpr Duration compaction_interval = std::chrono::minutes{5};
+
+Result<Header> greet(Client& client, const std::string& key_file) {
+    const Result<MemberList> members = client.members();
+    if (!members) return members.error();
+    if (key_file.empty()) return members->header;
+    // Without a leader the node's local state must suffice, or not even serializable reads could be served.
+    const auto auth = client::auth(client, wire::AuthRequest{.serializable = !members->header.leader});
+    if (!auth) return auth.error();
+    if (!client::is_of_root(*auth)) return auth->header;
+    return Error{
+        Code::invalid_argument,
+        "gateway-key " + key_file + ": " + auth->caller +
+            " may do everything, and so could each client that does not log in; make another with 'kvctl "
+            "user add kvetcd' and 'kvctl user grant-role kvetcd gateway'"};
+}
+
+// The node that has just answered is the one that is known to be up.
+std::optional<wire::NodeStatus> first_status(Gateway& gateway) {
+    const Result<MemberList> list = gateway.client.members();
+    if (!list) return std::nullopt;
+    const auto node = std::ranges::find(list->members, list->header.node, &Member::id);
+    const bool is_other =
+        node != list->members.end() && !node->client_url.empty() && !gateway.options.reaches_one_node();
+    const auto status =
+        client::full_status(gateway.client, is_other ? node->client_url : gateway.options.endpoints.front());
+    return status ? std::optional(*status) : std::nullopt;
+}
+
+void warn_of_missing_roles(Gateway& gateway) {
+    if (gateway.options.gateway_key.empty()) return;
+    const auto own = client::auth(gateway.client, {.serializable = true});
+    if (own && std::ranges::count(own->state.users.at(0).roles, gateway_role) == 0)
+        log_warn(
+            "gateway-key: certificates name no users, and streams end with their tokens, until you run: "
+            "kvctl user grant-role " +
+            own->caller + " gateway");
+    if (!gateway.root) return;
+    const auto root = client::auth(*gateway.root, {.serializable = true});
+    if (root && !client::is_of_root(*root))
+        log_warn("root-key has no effect: its user " + root->caller + " lacks the role root");
+}
+
+// Waits until a node answers, and logs why none does. Errors: closed, once `is_stopping`; invalid_argument,
+// if a key file is unusable, or if the gateway's key would make each anonymous client root.
+Result<Header> await_cluster(Gateway& gateway, const std::atomic<bool>& is_stopping) {
+    for (LogGate gate(std::chrono::seconds{30});;) {
+        Result<Header> header = greet(gateway.client, gateway.options.gateway_key);
+        if (is_stopping) return Error{Code::closed};
+        if (header || header.error().code == Code::invalid_argument) return header;
+        if (gate.pass(gateway.now())) log_warn("etcd's API waits for the cluster: " + header.error().message);
+        std::this_thread::sleep_for(std::chrono::milliseconds{200});
+    }
+}
+
+void warn_of_open_ports(Gateway& gateway) {
+    auto warn = gateway.tasks.on_loop([&gateway](const Result<AuthResult>& auth) {
+        const bool is_open = auth && !auth->state.is_enabled && !gateway.is_migrating();
+        for (const EtcdUrl& url : gateway.options.listen) {
+            if (wire::is_loopback(url.address)) continue;
+            if (!url.has_tls)
+                log_warn(text_of(url) +
+                         " is open to the network without TLS: keys, values and passwords can be read there");
+            if (is_open && (!url.has_tls || gateway.options.tls.trusted_ca_file.empty()))
+                log_warn("whoever reaches " + text_of(url) +
+                         " may do everything: authentication is off, and clients need no certificate");
+        }
+    });
+    if (!gateway.options.has_users()) return warn(Result<AuthResult>(AuthResult{}));
+    client::auth_async(gateway.client, {.serializable = true}, warn);
+}
+
+// etcd's auto-compaction-mode revision. The next round makes up for a failure.
+void compact_old_revisions(Gateway& gateway) {
+    const Header known = gateway.cluster.header();
+    const std::uint64_t retained = gateway.options.retained_revisions;
+    if (known.leader != known.node || known.revision.value <= retained || gateway.is_migrating()) return;
+    client::compact_async(*gateway.root, {.revision = Revision{known.revision.value - retained}},
+                          [](const auto&) {});
+}
 
 class Acceptor final : public Server {
   public:
@@ -100,16 +179,19 @@ class Acceptor final : public Server {
     }
 
     Result<void> serve() {
-        const Result<FirstAnswer> first = await_cluster(loops_.front().gateway(), is_stopping_);
-        if (!first) return is_stopping_ ? Result<void>{} : first.error();
+        Gateway& gateway = loops_.front().gateway();
+        const Result<Header> header = await_cluster(gateway, is_stopping_);
+        if (!header) return is_stopping_ ? Result<void>{} : header.error();
+        warn_of_missing_roles(gateway);
+        const std::optional<wire::NodeStatus> status = first_status(gateway);
         for (ApiLoop& loop : loops_) {
-            loop.update_view([answer = *first](ClusterView& view) {
-                view.note(answer.header);
-                if (answer.status) view.note(*answer.status);
+            loop.update_view([header, status](ClusterView& view) {
+                view.note(*header);
+                if (status) view.note(*status);
             });
             loop.begin();
         }
-        warn_of_open_ports(loops_.front().gateway());
+        warn_of_open_ports(gateway);
         await_all(&LoopReport::has_begun);
         Result<void> served;
         while (served && !is_stopping_) {
@@ -160,7 +242,11 @@ class Acceptor final : public Server {
             log_error("etcd's API cannot serve, because the member no longer accepts the gateway-key " +
                       options_.gateway_key + "; install a valid key there, and restart kvd");
         }
-        compactor_.tick(now, loops_.front().gateway());
+        if (options_.retained_revisions > 0 && now >= next_compaction_) {
+            next_compaction_ = now + compaction_interval;
+            Gateway& gateway = loops_.front().gateway();
+            gateway.tasks.post([&gateway] { compact_old_revisions(gateway); });
+        }
         if (certificates_.context && certificates_.files.has_settled_change(now)) reload();
         Result<void> listening = ports_.update(std::ranges::any_of(reports_, &LoopReport::is_migrating));
         if (listening)
@@ -207,7 +293,7 @@ class Acceptor final : public Server {
     std::vector<LoopReport> reports_;
     std::deque<ApiLoop> loops_;
     Ports ports_{options_};
-    RevisionCompactor compactor_{monotonic_now()};
+    Instant next_compaction_ = monotonic_now() + compaction_interval;
     Instant next_tick_ = at_once;
     std::uint64_t sent_bytes_ = 0;  // This was the total at the last tick.
     bool was_burst_ = false;

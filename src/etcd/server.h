@@ -50,7 +50,7 @@ class Server {
     virtual void note(LeaderState state) = 0;
     virtual void adopt_from_peer_port(int fd) = 0;  // Any thread may call it.
     virtual void reload_certificates() = 0;
-    virtual void stop() = 0;  // Calls in flight get five seconds to finish.
+    virtual void stop() = 0;  // Calls in flight get seven seconds to finish.
 };
 
 }  // namespace kvbus::etcd

@@ -26,8 +26,8 @@ class Tasks {
     // holds is released there too.
     template <class Use>
     [[nodiscard]] auto on_loop(Use use) {
-        return [this, use = std::move(use)](auto result) mutable {
-            post([use = std::move(use), result = std::move(result)]() mutable { use(result); });
+        return [this, use = std::move(use)]<class T>(T&& result) mutable {
+            post([use = std::move(use), result = std::forward<T>(result)]() mutable { use(result); });
         };
     }
 

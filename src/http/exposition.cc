@@ -27,6 +27,17 @@ void Exposition::sample(std::string_view name, std::string_view labels, std::uin
     add_line(text, name, labels, std::to_string(value));
 }
 
+void Exposition::gauge(std::string_view name, std::string_view help, std::uint64_t value,
+                       std::string_view labels) {
+    describe(name, "gauge", help);
+    sample(name, labels, value);
+}
+
+void Exposition::counter(std::string_view name, std::string_view help, std::uint64_t value) {
+    describe(name, "counter", help);
+    sample(name, {}, value);
+}
+
 void Exposition::seconds(std::string_view name, std::string_view labels, std::uint64_t microseconds) {
     add_line(text, name, labels, in_seconds(microseconds));
 }

@@ -15,6 +15,10 @@ struct Exposition {
 
     void describe(std::string_view name, std::string_view type, std::string_view help);
     void sample(std::string_view name, std::string_view labels, std::uint64_t value);
+    // These two describe a metric, and add its only sample.
+    void gauge(std::string_view name, std::string_view help, std::uint64_t value,
+               std::string_view labels = {});
+    void counter(std::string_view name, std::string_view help, std::uint64_t value);
     void seconds(std::string_view name, std::string_view labels, std::uint64_t microseconds);
     void histogram(std::string_view name, std::string_view labels, const Latencies& latencies);
 };

@@ -33,7 +33,7 @@ class Backlog {
         if (!is_refusing && queued == 0 && waiting <= slow_senders_max) {
             rate_.reset();
             peak_ = 0;
-        } else if (is_refusing && now > first_refusal_ + overload_time_max) {
+        } else if (is_refusing && now > first_refusal_ + BacklogLimit::overload_time_max) {
             first_refusal_ = last_refusal_ = long_ago;
             peak_ = 0;
         }
@@ -62,7 +62,7 @@ class Backlog {
     }
 
   private:
-    static constexpr Instant long_ago = Instant{} - overload_time_max;
+    static constexpr Instant long_ago = Instant{} - BacklogLimit::overload_time_max;
 
     ServiceRate rate_{rate_period, rate_sample_min};  // of the calls that have succeeded while others waited
     std::size_t peak_ = 0;                            // of `open`, over the same time

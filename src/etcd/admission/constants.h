@@ -28,8 +28,6 @@ constexpr Duration overload_wait_max = std::chrono::milliseconds{250};
 constexpr std::uint64_t saturated_permille = 900;
 constexpr Duration saturated_wait_max = std::chrono::seconds{1};
 constexpr Duration saturated_overload_wait_max = std::chrono::milliseconds{100};
-// Clients that repeat refused calls would keep that limit up, so an overload has to be proved anew.
-constexpr Duration overload_time_max = std::chrono::seconds{20};
 // In each tick, further refusals take the cheapest form, which has no text.
 constexpr std::size_t explained_refusals_max = 64;
 

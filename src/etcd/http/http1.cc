@@ -9,7 +9,6 @@
 
 #include "base/text.h"
 #include "etcd/http/serial_protocol.h"
-#include "etcd/http/websocket.h"
 
 namespace kvbus::etcd {
 namespace {

@@ -63,4 +63,13 @@ class SerialProtocol : public Protocol, protected Responder {
     bool is_drain_awaited_ = false;
 };
 
+struct WebSocketRequest {
+    RequestHead head;
+    std::string key;        // Sec-WebSocket-Key
+    std::string protocols;  // Sec-WebSocket-Protocol. "Bearer, TOKEN" names the caller.
+};
+
+// Routes the request. If the router refuses it at once, the response is that of HTTP/1.1.
+[[nodiscard]] std::unique_ptr<Protocol> make_websocket(Host host, WebSocketRequest request);
+
 }  // namespace kvbus::etcd

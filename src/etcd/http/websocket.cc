@@ -1,5 +1,5 @@
-#include "etcd/http/websocket.h"
-
+// One JSON call over a WebSocket (RFC 6455), as etcd's gateway serves it: the client's messages are the body
+// of a POST, and each reply is one text message.
 #include <algorithm>
 #include <array>
 #include <optional>

@@ -13,14 +13,12 @@
 namespace kvbus::etcd {
 
 struct MethodStats {
-    static constexpr std::size_t codes = 17;
-
     [[nodiscard]] Latencies durations() const {
         return {duration_sum_us, {duration_counts.begin(), duration_counts.end()}};
     }
 
     std::atomic<std::uint64_t> started = 0;
-    std::array<std::atomic<std::uint64_t>, codes> handled{};  // The index is a GrpcCode.
+    std::array<std::atomic<std::uint64_t>, grpc_codes.size()> handled{};  // The index is a GrpcCode.
     std::atomic<std::uint64_t> messages_received = 0;
     std::atomic<std::uint64_t> messages_sent = 0;
     // Only unary methods are timed.
@@ -30,7 +28,6 @@ struct MethodStats {
 
 class CallMeter {
   public:
-    void started(const Method& method) { ++stats_[method.index()].started; }
     void ended(const Method& method, GrpcCode code, Duration time) {
         MethodStats& stats = stats_[method.index()];
         ++stats.handled.at(static_cast<std::size_t>(code));
@@ -39,8 +36,8 @@ class CallMeter {
         stats.duration_sum_us += static_cast<std::uint64_t>(to_microseconds(time));
     }
     void refused(const Method& method, GrpcCode code) {  // The call has not begun, and is not timed.
-        started(method);
-        ++stats_[method.index()].handled.at(static_cast<std::size_t>(code));
+        ++of(method).started;
+        ++of(method).handled.at(static_cast<std::size_t>(code));
     }
     [[nodiscard]] const MethodStats& of(const Method& method) const { return stats_[method.index()]; }
     [[nodiscard]] MethodStats& of(const Method& method) { return stats_[method.index()]; }

@@ -60,11 +60,11 @@ std::vector<ClientConnection> ClientTable::list(Instant now) const {
              .address = record.address(),
              .user = row.user,
              .age_ms = static_cast<std::uint64_t>(to_milliseconds(now - std::min(now, record.began))),
-             .calls = record.calls.get(),
-             .bytes = record.request_bytes.get(),
-             .watches = record.watches.get(),
-             .bytes_in = record.bytes_in.get(),
-             .bytes_unread = record.bytes_unread.get()});
+             .calls = record.calls,
+             .bytes = record.request_bytes,
+             .watches = record.watches,
+             .bytes_in = record.bytes_in,
+             .bytes_unread = record.bytes_unread});
     }
     return all;
 }

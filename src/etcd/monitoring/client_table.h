@@ -18,17 +18,6 @@ namespace kvbus::etcd {
 
 // Only the connection's thread changes the figures.
 struct ClientRecord {
-    class Figure {
-      public:
-        void set(std::uint64_t value) { value_.store(value, std::memory_order_relaxed); }
-        void add(std::uint64_t amount) { set(get() + amount); }
-        void subtract(std::uint64_t amount) { set(get() - amount); }
-        [[nodiscard]] std::uint64_t get() const { return value_.load(std::memory_order_relaxed); }
-
-      private:
-        std::atomic<std::uint64_t> value_ = 0;
-    };
-
     [[nodiscard]] std::string address() const;  // HOST:PORT
     [[nodiscard]] std::string name() const { return "client " + std::to_string(id) + " at " + address(); }
 
@@ -36,7 +25,8 @@ struct ClientRecord {
     std::string host{};
     std::uint16_t port = 0;  // 0 on a Unix socket
     Instant began{};
-    Figure calls{}, request_bytes{}, watches{}, bytes_in{}, bytes_unread{};  // as in ClientConnection
+    // These are as in ClientConnection.
+    std::atomic<std::uint64_t> calls{}, request_bytes{}, watches{}, bytes_in{}, bytes_unread{};
 };
 
 class ClientTable {

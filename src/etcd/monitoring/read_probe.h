@@ -46,7 +46,7 @@ class ReadProbe {
             // A separate gateway may have read at another node, and must not wait for its own if that is
             // down.
             if (!result.ok() || cluster_.own_status() == nullptr) return finish(result.ok());
-            cluster_.refresh_own_status([this] { finish(true); });
+            cluster_.ask_status(cluster_.own_endpoint(), [this](bool /*has_answered*/) { finish(true); });
         });
         if (has_users_) return client::auth_async(client_, {.serializable = is_serializable_}, done);
         client_.get_async("health", {.serializable = is_serializable_, .count_only = true}, done);

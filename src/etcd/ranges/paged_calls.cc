@@ -1,11 +1,14 @@
-#include "etcd/ranges/paged_calls.h"
-
+// Serves requests whose records are more than one answer of a node should hold. The node has applied nothing
+// of them. Owned by the loop thread.
+//
+// Invariant: once a write is applied, the call ends with its reply, a timeout, or an error that says so.
 #include <algorithm>
 #include <utility>
 
 #include "etcd/ranges/record_list.h"
 #include "etcd/replies/pacer.h"
 #include "etcd/replies/paged_reply.h"
+#include "etcd/services/services.h"
 #include "etcd/services/translation.h"
 
 namespace kvbus::etcd {

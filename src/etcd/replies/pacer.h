@@ -6,8 +6,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
-#include "etcd/replies/stall_timer.h"
 #include "etcd/rpc/call.h"
 
 namespace kvbus::etcd {
@@ -15,6 +15,23 @@ namespace kvbus::etcd {
 constexpr std::size_t page_bytes_max = 512 << 10;  // The copies of such a page stay in the processor's cache.
 // A node keeps a watch's revision for 5 s after a request, and a range's for 15 s.
 constexpr Duration hold_renewal_interval = std::chrono::seconds{1};
+constexpr Duration reply_stall_max = std::chrono::minutes{1};
+
+// Notices a client that has stopped reading, so that it does not hold memory or history for ever.
+class StallTimer {
+  public:
+    void note_progress() { has_progressed_ = true; }
+
+    // Call this at each tick.
+    [[nodiscard]] bool has_expired(Instant now) {
+        if (std::exchange(has_progressed_, false)) deadline_ = now + reply_stall_max;
+        return now > deadline_;
+    }
+
+  private:
+    bool has_progressed_ = true;
+    Instant deadline_ = never;
+};
 
 class Pacer {
   public:

@@ -110,11 +110,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     }
 
     // Runs `job(Caller)`, which may block, on a worker. If the job returns a Status, the call ends with it.
-    // Otherwise `use` gets the job's value on the loop thread.
-    template <class Job, class Use>
-    void on_worker(Job job, Use use) {
-        on_worker(gateway_.shared.workers, {}, std::move(job), std::move(use));
-    }
+    // Otherwise `use` gets the job's value on the loop thread. A host's subjects take turns.
     template <class Job, class Use>
     void on_worker(Workers& workers, const std::string& subject, Job job, Use use) {
         if (!ticket_.begin_wait_for_worker()) return refuse(Refusal::waiting_calls);

@@ -15,15 +15,15 @@ std::string left_out(std::uint64_t lines) {
 
 CallLog::CallLog(Gateway& gateway, const Method& method, ClientRecord& record, const client::Identity& caller)
     : gateway_(gateway), method_(method), caller_(caller), record_(record) {
-    gateway_.shared.meter.started(method_);
-    if (!method_.has_request_stream) record_.calls.add(1);
+    ++gateway_.shared.meter.of(method_).started;
+    if (!method_.has_request_stream) record_.calls += 1;
 }
 
 void CallLog::note_request(std::size_t bytes) {
     ++gateway_.shared.meter.of(method_).messages_received;
     gateway_.shared.meter.received_bytes += bytes;
-    record_.bytes_in.add(bytes);
-    if (!method_.has_request_stream) record_.request_bytes.add(bytes);
+    record_.bytes_in += bytes;
+    if (!method_.has_request_stream) record_.request_bytes += bytes;
 }
 
 void CallLog::note_keys(std::string_view key, std::string_view range_end) {
@@ -45,8 +45,8 @@ void CallLog::note_end(GrpcCode code, std::size_t request_bytes, std::uint64_t r
     gateway_.shared.meter.ended(method_, code, took);
     note_watches(0);
     if (!method_.has_request_stream) {
-        record_.calls.subtract(1);
-        record_.request_bytes.subtract(request_bytes);
+        record_.calls -= 1;
+        record_.request_bytes -= request_bytes;
     }
     // Streams, locks, logins and maintenance take long by design.
     if (took <= slow_request_min || method_.open != nullptr || method_.need != wire::Need::keys) return;

@@ -16,7 +16,7 @@ class CallLog {
     [[nodiscard]] const ClientRecord& connection() const { return record_; }
     void note_request(std::size_t bytes);
     void note_keys(std::string_view key, std::string_view range_end);
-    void note_watches(std::size_t count) { record_.watches.add(count - std::exchange(watches_, count)); }
+    void note_watches(std::size_t count) { record_.watches += count - std::exchange(watches_, count); }
     void note_refusal(Refusal reason) const;
     void note_broken_reply(const Status& status) const;
     void note_end(GrpcCode code, std::size_t request_bytes, std::uint64_t reply_bytes);  // Call it once.

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "etcd/etcd.pb.h"
 #include "etcd/rpc/errors.h"
 
 namespace kvbus::etcd {
@@ -90,7 +89,7 @@ void CallOutput::send_status(const Status& status) {
     if (is_within_message_) return responder_->abort();
     const bool has_failed = status.code != GrpcCode::ok;
     if (!is_streaming_ && has_failed)
-        return responder_->respond(http_status_of(status.code), Content::json,
+        return responder_->respond(forms_of(status.code).http_status, Content::json,
                                    method_.has_reply_stream ? json_in_stream_of(status) : json_of(status));
     if (!is_streaming_ && !method_.has_reply_stream) return;  // respond() was called.
     begin();

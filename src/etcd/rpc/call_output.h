@@ -3,15 +3,11 @@
 // Invariant: a response that has ended sends nothing more.
 #pragma once
 
+#include "etcd/etcd.pb.h"
 #include "etcd/gateway.h"
 #include "etcd/http/http.h"
 
 namespace kvbus::etcd {
-
-namespace pb {
-class Header;
-class WatchReply;
-}  // namespace pb
 
 class CallOutput {
   public:

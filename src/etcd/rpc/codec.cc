@@ -9,6 +9,7 @@
 #include <google/protobuf/message.h>
 #include <google/protobuf/util/json_util.h>
 
+#include "base/escaping.h"
 #include "etcd/etcd.pb.h"
 #include "etcd/http/framing.h"
 #include "etcd/limits/request_shape.h"
@@ -20,18 +21,8 @@ namespace {
 
 namespace protobuf = google::protobuf;
 
-constexpr int printed_txn_depth_max = 30;  // libprotobuf prints at most 64 nested messages.
-
-// An error may quote invalid UTF-8, so everything but printable ASCII becomes a space.
-std::string json_string(std::string_view text) {
-    constexpr std::size_t shown_max = 1000;
-    std::string quoted = "\"";
-    for (const char letter : text.substr(0, shown_max)) {
-        if (letter == '"' || letter == '\\') quoted += '\\';
-        quoted += letter >= ' ' && letter <= '~' ? letter : ' ';
-    }
-    return quoted + '"';
-}
+constexpr std::size_t error_text_max = 1000;  // An error may quote its request.
+constexpr int printed_txn_depth_max = 30;     // libprotobuf prints at most 64 nested messages.
 
 std::string number_of(GrpcCode code) {
     return std::to_string(static_cast<int>(code));
@@ -123,13 +114,14 @@ std::string json_of(const Message& message) {
 }
 
 std::string json_of(const Status& error) {
-    const std::string text = json_string(error.text);
+    const std::string text = json_string(error.text.substr(0, error_text_max));
     return R"({"error":)" + text + R"(,"message":)" + text + R"(,"code":)" + number_of(error.code) + "}";
 }
 
 std::string json_in_stream_of(const Status& error) {
     return R"({"error":{"grpc_code":)" + number_of(error.code) + R"(,"http_code":)" +
-           std::to_string(http_status_of(error.code)) + R"(,"message":)" + json_string(error.text) + "}}\n";
+           std::to_string(forms_of(error.code).http_status) + R"(,"message":)" +
+           json_string(error.text.substr(0, error_text_max)) + "}}\n";
 }
 
 }  // namespace kvbus::etcd

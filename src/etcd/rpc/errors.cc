@@ -33,19 +33,11 @@ constexpr std::pair<Code, KnownError> known_errors[] = {
 };
 
 GrpcCode grpc_code_of(Code code) {
-    switch (code) {
-        case Code::invalid_argument:
-            return GrpcCode::invalid_argument;
-        case Code::wrong_cluster:
-            return GrpcCode::unavailable;
-        case Code::unsupported:
-        case Code::name_not_found:
-        case Code::name_exists:
-        case Code::still_needed:
-            return GrpcCode::failed_precondition;
-        default:
-            return GrpcCode::internal;
-    }
+    if (code == Code::invalid_argument) return GrpcCode::invalid_argument;
+    if (code == Code::wrong_cluster) return GrpcCode::unavailable;
+    for (const Code each : {Code::unsupported, Code::name_not_found, Code::name_exists, Code::still_needed})
+        if (code == each) return GrpcCode::failed_precondition;
+    return GrpcCode::internal;
 }
 
 }  // namespace
@@ -57,39 +49,10 @@ Status status_of(const Error& error) {
 }
 
 std::string cancel_reason_of(const Status& status) {
-    const auto named = [&](const std::string& name) {
-        return "rpc error: code = " + name + " desc = " + status.text;
-    };
-    if (status.code == GrpcCode::permission_denied) return named("PermissionDenied");
-    if (status.code == GrpcCode::unauthenticated) return named("Unauthenticated");
-    return status.code == GrpcCode::invalid_argument ? named("InvalidArgument") : status.text;
-}
-
-int http_status_of(GrpcCode code) {
-    switch (code) {
-        case GrpcCode::ok:
-            return 200;
-        case GrpcCode::invalid_argument:
-        case GrpcCode::failed_precondition:
-        case GrpcCode::out_of_range:
-            return 400;
-        case GrpcCode::unauthenticated:
-            return 401;
-        case GrpcCode::permission_denied:
-            return 403;
-        case GrpcCode::not_found:
-            return 404;
-        case GrpcCode::resource_exhausted:
-            return 429;
-        case GrpcCode::unimplemented:
-            return 501;
-        case GrpcCode::unavailable:
-            return 503;
-        case GrpcCode::deadline_exceeded:
-            return 504;
-        default:
-            return 500;
-    }
+    using enum GrpcCode;
+    if (status.code != permission_denied && status.code != unauthenticated && status.code != invalid_argument)
+        return status.text;
+    return "rpc error: code = " + std::string(forms_of(status.code).name) + " desc = " + status.text;
 }
 
 }  // namespace kvbus::etcd

@@ -101,6 +101,4 @@ constexpr std::string_view duplicate_watch_id = "mvcc: duplicate watch ID provid
 // Formats the status as Go does, since clients expect that in the cancel_reason of a watch.
 [[nodiscard]] std::string cancel_reason_of(const Status& status);
 
-[[nodiscard]] int http_status_of(GrpcCode code);
-
 }  // namespace kvbus::etcd

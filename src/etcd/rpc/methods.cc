@@ -41,21 +41,23 @@ void note_keys(Call& call, const pb::Txn& txn) {
 template <auto serve>
 constexpr Method unary(std::string_view grpc_path, std::string_view json_path) {
     using Request = decltype(request_of(serve));
-    return {grpc_path, json_path, empty<Request>, [](Call& call, Message& message) {
-                auto& request = static_cast<Request&>(message);
-                if constexpr (is_key_request<Request>) {
-                    note_keys(call, request);
-                } else {
-                    call.ticket().note_decoded(request.SpaceUsedLong());
-                }
-                if constexpr (std::is_invocable_v<decltype(serve), Call&, Request&>) {
-                    serve(call, request);
-                } else {
-                    call.on_worker([request = std::move(request)](
-                                       const Caller& caller) { return serve(caller, request); },
-                                   [&call](auto& reply) { call.answer(reply); });
-                }
-            }};
+    return {
+        grpc_path, json_path, empty<Request>, [](Call& call, Message& message) {
+            auto& request = static_cast<Request&>(message);
+            if constexpr (is_key_request<Request>) {
+                note_keys(call, request);
+            } else {
+                call.ticket().note_decoded(request.SpaceUsedLong());
+            }
+            if constexpr (std::is_invocable_v<decltype(serve), Call&, Request&>) {
+                serve(call, request);
+            } else {
+                call.on_worker(
+                    call.gateway().shared.workers, {},
+                    [request = std::move(request)](const Caller& caller) { return serve(caller, request); },
+                    [&call](auto& reply) { call.answer(reply); });
+            }
+        }};
 }
 
 constexpr Method reading(Method method) {

@@ -56,7 +56,7 @@ std::shared_ptr<Receiver> begin_call(Gateway& gateway, const Method& method, Req
     if (head.is_grpc) {
         responder.end(status);
     } else {
-        responder.respond(http_status_of(status.code), Content::json, json_of(status));
+        responder.respond(forms_of(status.code).http_status, Content::json, json_of(status));
     }
     return nullptr;
 }

@@ -1,4 +1,4 @@
-// A thread pool for rare blocking work: passwords, administration, snapshots and paged ranges. A thread
+// A thread pool for rare blocking work: passwords, administration and snapshots. A thread
 // starts when it is first needed. Any thread.
 #pragma once
 

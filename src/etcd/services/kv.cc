@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "client/paging/page_reads.h"
-#include "etcd/ranges/paged_calls.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
 #include "machine/range_order.h"

@@ -16,7 +16,10 @@ void delete_range(Call& call, pb::Delete& request);
 void txn(Call& call, pb::Txn& request);
 void compact(Call& call, pb::AtRevision& request);
 
-// range_stream.cc
+// paged_calls.cc, range_stream.cc
+void range_in_pages(Call& call, const std::string& key, const GetOptions& options);
+void delete_in_pages(Call& call, const std::string& key, const RemoveOptions& options);
+void txn_in_pages(Call& call, const std::shared_ptr<const Txn>& txn);
 void range_stream(Call& call, pb::Range& request);
 
 // watch_stream.cc
@@ -52,7 +55,7 @@ OrStatus<pb::HashReply> hash_keys(const Caller& caller, const pb::AtRevision& re
 // downgrade.cc
 OrStatus<pb::DowngradeReply> downgrade(const Caller& caller, const pb::Downgrade& request);
 
-// snapshot_stream.cc
+// snapshot.cc
 std::unique_ptr<Handler> open_snapshot(Call& call);
 
 // login.cc

@@ -7,6 +7,7 @@
 
 #include <kvbus/auth.h>
 #include <kvbus/operations.h>
+#include <kvbus/watch.h>
 
 #include "etcd/etcd.pb.h"
 #include "etcd/http/status.h"
@@ -43,6 +44,14 @@ template <class Tag>
 [[nodiscard]] pb::PutReply reply_of(PutResult& result);
 [[nodiscard]] pb::DeleteReply reply_of(RemoveResult& result);
 [[nodiscard]] pb::TxnReply reply_of(TxnResult& result);
+
+// An event is encoded once for all watches that get it.
+struct EncodedEvent {
+    Revision revision;
+    std::string field;  // It includes its tag and length, so that events can be concatenated.
+};
+[[nodiscard]] std::vector<EncodedEvent> encode_events(const std::vector<WatchEvent>& events);
+[[nodiscard]] std::string json_element_of(const EncodedEvent& event);  // It begins with a comma.
 
 template <class Reply>
 [[nodiscard]] Reply reply_at(Revision revision) {

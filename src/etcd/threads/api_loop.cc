@@ -17,8 +17,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration silence_max = 10s;  // A new connection must complete TLS and send within this time.
-constexpr Duration stop_time_max = 5s;
+constexpr Duration silence_max = 10s;   // A new connection must complete TLS and send within this time.
+constexpr Duration stop_time_max = 7s;  // as in etcd
 constexpr Duration slow_reader_timeout = 2s;
 
 // By default the kernel queues 4 MiB for each slow reader, which a cgroup counts and the budget cannot see.
@@ -152,8 +152,8 @@ void ApiLoop::report() {
     on_report_(reported_);
 }
 
-ApiLoop::Accepted::Accepted(ApiLoop& owner, int socket, const TlsContext& tls, PortKind port)
-    : loop(owner), fd(socket), connection(fd, tls, loop.host_for(*this)) {
+ApiLoop::Accepted::Accepted(ApiLoop& loop, int socket, const TlsContext& tls, PortKind port)
+    : fd(socket), unsent(loop.gateway_.shared.unsent_bytes), connection(fd, tls, loop.host_for(*this)) {
     if (port != PortKind::monitoring) listed.emplace(loop.gateway_.shared.clients, origin->client, fd, since);
     origin->port = port;
     origin->account.flow = {hash_bytes(origin->client.host), origin->client.id};
@@ -161,17 +161,16 @@ ApiLoop::Accepted::Accepted(ApiLoop& owner, int socket, const TlsContext& tls, P
     loop.epoll_.control(EPOLL_CTL_ADD, fd, events);
 }
 
-const std::shared_ptr<Origin>& ApiLoop::Accepted::identified_origin() {
-    if (std::exchange(is_identified, true) || connection.tls() == nullptr) return origin;
-    origin->certificate_name = connection.tls()->common_name();
-    loop.gateway_.shared.clients.note_user(
-        origin->client.id, origin->certificate_name.substr(0, wire::limits::user_name_bytes_max));
-    return origin;
-}
-
 Host ApiLoop::host_for(Accepted& accepted) {
+    // The first request follows the TLS handshake.
     const auto route_request = [this, &accepted](RequestHead head, Responder& responder) {
-        return route(gateway_, std::move(head), accepted.identified_origin(), responder);
+        Origin& origin = *accepted.origin;
+        if (!std::exchange(accepted.has_request, true) && accepted.connection.tls() != nullptr) {
+            origin.certificate_name = accepted.connection.tls()->common_name();
+            gateway_.shared.clients.note_user(
+                origin.client.id, origin.certificate_name.substr(0, wire::limits::user_name_bytes_max));
+        }
+        return route(gateway_, std::move(head), accepted.origin, responder);
     };
     const auto wake = [this, &accepted] {
         count_unsent(accepted);
@@ -230,7 +229,7 @@ void ApiLoop::count_unsent(Accepted& accepted) {
     constexpr std::size_t unit = 4 << 10;
     accepted.unsent.set(accepted.connection.unsent_bytes() / unit * unit);
     if (accepted.unsent.amount() == 0) accepted.unread_since = never;
-    accepted.origin->client.bytes_unread.set(accepted.unsent.amount());
+    accepted.origin->client.bytes_unread.store(accepted.unsent.amount(), std::memory_order_relaxed);
 }
 
 void ApiLoop::close_slow_readers(Instant now) {

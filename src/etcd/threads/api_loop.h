@@ -46,18 +46,16 @@ class ApiLoop {
 
   private:
     struct Accepted {
-        Accepted(ApiLoop& owner, int socket, const TlsContext& tls, PortKind port);
-        [[nodiscard]] const std::shared_ptr<Origin>& identified_origin();
+        Accepted(ApiLoop& loop, int socket, const TlsContext& tls, PortKind port);
 
-        ApiLoop& loop;
         const int fd;
         const Instant since = monotonic_now();
         const std::shared_ptr<Origin> origin = std::make_shared<Origin>();
         std::uint32_t events = EPOLLIN | EPOLLRDHUP;
-        bool is_identified = false;  // The first request follows the TLS handshake.
+        bool has_request = false;
         bool is_due = false;
         bool has_hung_up = false;
-        Quota::Charge unsent{loop.gateway_.shared.unsent_bytes};
+        Quota::Charge unsent;
         Instant unread_since = never;
         Connection connection;
         std::optional<ClientTable::Entry> listed;  // unless it only serves monitoring

@@ -15,7 +15,7 @@
 
 #include <kvbus/watch.h>
 
-#include "etcd/watch/encoded_events.h"
+#include "etcd/services/translation.h"
 
 namespace kvbus::etcd {
 

@@ -32,23 +32,15 @@ unsigned bits_of(const WatchOptions& options) {
 
 void RelayedWatch::start(Call& call, const std::string& key, const WatchOptions& options, Start how,
                          OnBatch use, std::function<void()> restart) {
-    subscribe(call, key, options, how, std::move(use),
-              Feeds::Key{call.caller().credential(), key, options.range_end, bits_of(options)});
-    subscriber_->restart = [&call, restart = std::move(restart)] {
-        if (call.is_open()) restart();
-    };
-}
-
-void RelayedWatch::ask_once(Call& call, const std::string& key, const WatchOptions& options, OnBatch use) {
-    subscribe(call, key, options, {}, std::move(use), std::nullopt);
-}
-
-void RelayedWatch::subscribe(Call& call, const std::string& key, const WatchOptions& options, Start how,
-                             OnBatch use, std::optional<Feeds::Key> shared_as) {
     subscriber_ = std::make_shared<Subscriber>(
         Subscriber{[&call, use = std::move(use)](const Result<FeedBatch>& batch) {
             if (call.is_open()) use(batch);
         }});
+    std::optional<Feeds::Key> shared_as;
+    if (restart) shared_as.emplace(call.caller().credential(), key, options.range_end, bits_of(options));
+    subscriber_->restart = [&call, restart = std::move(restart)] {
+        if (call.is_open()) restart();
+    };
     const auto feed = std::make_shared<Feed>(call.gateway().feeds, std::move(shared_as));
     feed->add(subscriber_);
     const client::WatchMode mode{.resumes = how.resumes,

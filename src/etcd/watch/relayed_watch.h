@@ -5,7 +5,6 @@
 
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include <kvbus/watch.h>
@@ -25,18 +24,14 @@ class RelayedWatch {
         bool resumes = true;        // The watch may read compacted events that the node still holds.
     };
 
+    // Without `restart`, it delivers only the first batch, after which no request remains at a node.
     void start(Call& call, const std::string& key, const WatchOptions& options, Start how, OnBatch use,
-               std::function<void()> restart);
-    // Delivers only the first batch, after which no request remains at a node.
-    void ask_once(Call& call, const std::string& key, const WatchOptions& options, OnBatch use);
+               std::function<void()> restart = {});
     void stop() { subscriber_.reset(); }
 
     [[nodiscard]] bool runs() const { return subscriber_ != nullptr; }
 
   private:
-    void subscribe(Call& call, const std::string& key, const WatchOptions& options, Start how, OnBatch use,
-                   std::optional<Feeds::Key> shared_as);
-
     std::shared_ptr<Subscriber> subscriber_;
 };
 

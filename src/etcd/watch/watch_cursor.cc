@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "etcd/services/translation.h"
-
 namespace kvbus::etcd {
 namespace {
 

@@ -14,7 +14,7 @@
 #include <kvbus/watch.h>
 
 #include "etcd/etcd.pb.h"
-#include "etcd/watch/encoded_events.h"
+#include "etcd/services/translation.h"
 
 namespace kvbus::etcd {
 

@@ -1,18 +1,52 @@
-// The state of one watch within its stream. Owned by the loop thread.
+// One watch within its stream: what its request means, and its state. Owned by the loop thread.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <utility>
 
 #include "etcd/etcd.pb.h"
+#include "etcd/rpc/errors.h"
 #include "etcd/threads/shared_state.h"
 #include "etcd/watch/relayed_watch.h"
 #include "etcd/watch/watch_cursor.h"
-#include "etcd/watch/watch_request.h"
 
 namespace kvbus::etcd {
+
+[[nodiscard]] inline std::size_t key_bytes_of(const pb::WatchCreate& request) {
+    return request.key().size() + request.range_end().size();
+}
+
+[[nodiscard]] inline WatchOptions watch_options(const pb::WatchCreate& request, Revision from) {
+    const auto filters = [&](pb::WatchCreate::Filter kind) {
+        return std::ranges::count(request.filters(), kind) > 0;
+    };
+    return {.range_end = request.range_end(),
+            .revision = from,
+            .prev_kv = request.prev_kv(),
+            .no_put = filters(pb::WatchCreate::NOPUT),
+            .no_delete = filters(pb::WatchCreate::NODELETE),
+            .progress = true};
+}
+
+// The values that the compacted revision replaced are gone.
+[[nodiscard]] inline std::vector<WatchEvent> without_previous_at(Revision compacted,
+                                                                 std::vector<WatchEvent> events) {
+    for (WatchEvent& event : events)
+        if (event.kv.mod_revision == compacted) event.previous.reset();
+    return events;
+}
+
+// Returns the reason for which etcd cancels such a watch at once.
+[[nodiscard]] inline std::optional<std::string_view> refusal_as_invalid(const pb::WatchCreate& request) {
+    if (!request.range_end().empty() && request.range_end() != open_end() &&
+        request.range_end() <= request.key())
+        return errors::empty_watch_range;
+    if (request.start_revision() < 0) return errors::compacted.text;
+    return std::nullopt;
+}
 
 using WatchId = std::int64_t;
 

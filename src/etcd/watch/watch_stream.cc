@@ -14,7 +14,6 @@
 #include "etcd/services/translation.h"
 #include "etcd/watch/large_revision.h"
 #include "etcd/watch/start_queue.h"
-#include "etcd/watch/watch_request.h"
 #include "wire/watch_limit.h"
 
 namespace kvbus::etcd {
@@ -402,7 +401,7 @@ class WatchStream final : public Handler {
             if (was_behind && !is_behind(watch)) return count_down();
             if (was_behind && (is_quiet || watch.cursor->next() > from)) probe_progress(watch);
         };
-        watch.probe.ask_once(call_, watch.request.key(), options, use);
+        watch.probe.start(call_, watch.request.key(), options, {}, use);
     }
 
     void schedule_notice(WatchEntry& watch) {

@@ -75,7 +75,7 @@ TEST_P(AdmissionUnderLoad, RefusalsDoNotKeepThemselvesUp) {
     ASSERT_GT(writers.refused[Refusal::overload], 0U);
     writers.rate = 0;
     writers.callers = work_of(3);
-    model_.run(overload_time_max);
+    model_.run(BacklogLimit::overload_time_max);
     const std::size_t failed = writers.failed();
     model_.run(30s);
     EXPECT_EQ(writers.failed(), failed);
