@@ -44,6 +44,7 @@ std::optional<Connection::Interest> Connection::turn() {
     if (output_.empty()) output_ = std::move(spare);
     const End writing = protocol_ ? write_some() : End::needs_readable;
     if (output_.empty()) spare = std::exchange(output_, {});
+    if (output_.capacity() > 2 * output_.size()) output_.shrink_to_fit();  // The budget counts only its size.
     if (writing == End::closed) return std::nullopt;
     if (output_.empty() && protocol_ && protocol_->is_over()) begin_lingering();
     if (may_close()) return std::nullopt;

@@ -119,7 +119,8 @@ void ApiLoop::wait() {
     polled_.wait(ignores_sockets ? std::min(timeout, pause) : timeout);
     if (!ignores_sockets && !polled_.is_ready(epoll_.fd())) return;
     for (const epoll_event& event : epoll_.ready()) {
-        Accepted& accepted = *accepted_.at(event.data.fd);
+        if (!accepted_.at(event.data.fd)) continue;  // A child process may still have a closed socket.
+        Accepted& accepted = *accepted_[event.data.fd];
         accepted.has_hung_up = (event.events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
         accepted.connection.note_readable();
         schedule(accepted);
