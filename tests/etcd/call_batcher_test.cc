@@ -51,5 +51,23 @@ TEST_F(CallBatching, ABurstIsForgottenWithOrWithoutTurnsBetween) {
     }
 }
 
+TEST_F(CallBatching, SocketsAreIgnoredOnlyWhileABatchFills) {
+    EXPECT_TRUE(batcher_.should_flush(now_, 0, 100));
+    EXPECT_EQ(batcher_.socket_pause(100), 0us);
+    EXPECT_FALSE(batcher_.should_flush(now_, 1, 0));
+    EXPECT_EQ(batcher_.socket_pause(100), 100 * CallBatcher::pause_per_caller);
+    EXPECT_TRUE(batcher_.should_flush(now_, 75, 0));
+    EXPECT_EQ(batcher_.socket_pause(100), 0us);
+}
+
+TEST_F(CallBatching, ThePauseCountsTheConnectionsThatMayHaveCalledRecently) {
+    constexpr std::size_t few = CallBatcher::concurrency_min;
+    EXPECT_TRUE(batcher_.should_flush(now_, 0, 100));
+    EXPECT_FALSE(batcher_.should_flush(now_ + CallBatcher::peak_period, 1, 0));
+    EXPECT_EQ(batcher_.socket_pause(few - 1), 0us);
+    EXPECT_EQ(batcher_.socket_pause(few), few * CallBatcher::pause_per_caller);
+    EXPECT_EQ(batcher_.socket_pause(10'000), 100 * CallBatcher::pause_per_caller);
+}
+
 }  // namespace
 }  // namespace kvbus::etcd

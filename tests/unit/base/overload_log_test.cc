@@ -61,5 +61,23 @@ TEST_F(Overloads, RecentFiguresLastForTwoPeriods) {
     EXPECT_EQ(figures().recent_refusals[stall] + figures().wait_us + figures().busy_permille, 0U);
 }
 
+TEST_F(Overloads, FiguresOfSeveralLogsAddTheCountsAndKeepThePeaks) {
+    constexpr auto stall = static_cast<std::size_t>(Refusal::stall);
+    refuse(Refusal::stall, 2);
+    log_.note_wait(std::chrono::microseconds{30});
+    log_.note_busy(900);
+    OverloadLog other("the node");
+    other.note_refusal(Refusal::stall, [] { return "a call"; });
+    other.note_wait(std::chrono::microseconds{10});
+    other.note_busy(100);
+
+    OverloadLog::Figures all = figures();
+    other.add_to(all);
+    EXPECT_EQ(all.refusals[stall], 3U);
+    EXPECT_EQ(all.recent_refusals[stall], 3U);
+    EXPECT_EQ(all.wait_us, 30U);
+    EXPECT_EQ(all.busy_permille, 900U);
+}
+
 }  // namespace
 }  // namespace kvbus

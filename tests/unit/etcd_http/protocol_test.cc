@@ -42,13 +42,15 @@ struct Echo final : Receiver {
 };
 
 struct Peer {
-    explicit Peer(std::unique_ptr<Protocol> (*make)(Host))
+    explicit Peer(std::unique_ptr<Protocol> (*make)(Host), const Quota* memory = nullptr)
         : protocol(make({.route =
                              [this](RequestHead head, Responder& responder) {
                                  return requests.emplace_back(
                                      std::make_shared<Echo>(std::move(head), responder));
                              },
-                         .wake = [] {},
+                         .wake = [this] { ++wakes; },
+                         .requests = memory,
+                         .unsent = memory,
                          .holds_back = [this] { return holds_back; },
                          .drops = [](const RequestHead& head) { return head.target == "/drop"; }})) {}
 
@@ -66,9 +68,19 @@ struct Peer {
     }
 
     bool holds_back = false;
+    int wakes = 0;
     std::vector<std::shared_ptr<Echo>> requests;
     std::unique_ptr<Protocol> protocol;
 };
+
+TEST(RequestHeads, OtherMethodsAreNeitherGetNorPost) {
+    for (const std::string_view method : {"GET", "POST", "PUT", "HEAD", "post"}) {
+        RequestHead head;
+        head.add_field(":method", method);
+        EXPECT_EQ(head.is_get, method == "GET") << method;
+        EXPECT_EQ(head.is_post, method == "POST") << method;
+    }
+}
 
 const std::string two_requests =
     "POST /a HTTP/1.1\r\nAuthorization: Bearer t\r\nContent-Length: 3\r\nExpect: 100-continue\r\n\r\none"
@@ -173,6 +185,13 @@ std::string open_stream(char stream, const std::string& path) {
     return frame(headers, 4, stream, "\x83\x04"s + static_cast<char>(path.size()) + path);
 }
 
+std::string number(std::uint32_t value) {
+    std::string bytes(4, '\0');
+    wire::store_big_endian(bytes.data(), value);
+    return bytes;
+}
+
+const std::string acknowledgement = frame(settings, 1, 0, "");
 const std::string preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(settings, 0, 0, "");
 const std::string two_streams = preface + open_stream(1, "/later") + open_stream(3, "/b") +
                                 open_stream(5, "/drop") + frame(data, 0, 5, "x") + frame(data, 1, 1, "one") +
@@ -196,12 +215,6 @@ TEST(Http2, OpensTheWindowOnlyForAReceiverThatWantsMore) {
 }
 
 TEST(Http2, HoldsBackNewRequestsAndGrantsAMessageWhole) {
-    const auto number = [](std::uint32_t value) {
-        std::string bytes(4, '\0');
-        wire::store_big_endian(bytes.data(), value);
-        return bytes;
-    };
-    const std::string acknowledgement = frame(settings, 1, 0, "");
     Peer peer(make_http2);
     peer.send(preface + acknowledgement + open_stream(1, "/b") + frame(data, 0, 1, std::string(5000, 'x')));
     peer.holds_back = true;
@@ -218,6 +231,63 @@ TEST(Http2, HoldsBackNewRequestsAndGrantsAMessageWhole) {
 
     peer.holds_back = false;
     EXPECT_EQ(peer.send(""), frame(settings, 0, 0, "\0\4"s + number(2 << 20)));
+}
+
+TEST(Http2, WakesUpAndOpensTheWindowOnlyForAnUnfinishedRequest) {
+    Peer peer(make_http2);
+    peer.send(preface + acknowledgement + open_stream(1, "/later") + open_stream(3, "/later") +
+              frame(data, 1, 1, std::string(5000, 'x')));
+    const int wakes_before = peer.wakes;
+    peer.requests.at(0)->responder->resume_reading();
+    EXPECT_EQ(peer.wakes, wakes_before);
+    peer.requests.at(1)->responder->resume_reading();
+    EXPECT_EQ(peer.wakes, wakes_before + 1);
+    peer.holds_back = true;
+    EXPECT_EQ(peer.send(""), frame(settings, 0, 0, "\0\4"s + number(1024)));
+}
+
+TEST(Http2, NeverOffersTheWideWindowToANewClientThatIsHeldBack) {
+    std::string said;
+    make_http2({.holds_back = [] { return true; }})->produce(said, 1 << 16);
+    EXPECT_THAT(said, HasSubstr("\0\4"s + number(1024)));
+    EXPECT_THAT(said, Not(HasSubstr("\0\4"s + number(2 << 20))));
+}
+
+TEST(Http2, GivesAConnectionAShareOfTheMemoryAsItsWindow) {
+    constexpr std::uint32_t initial_window = 65'535;
+    const Quota small(64 << 20), huge(std::size_t{64} << 30);
+    EXPECT_THAT(Peer(make_http2, &small).send(preface),
+                HasSubstr(frame(window_update, 0, 0, number((1 << 20) - initial_window))));
+    EXPECT_THAT(Peer(make_http2, &huge).send(preface),
+                HasSubstr(frame(window_update, 0, 0, number((16 << 20) - initial_window))));
+}
+
+TEST(Http2, KeepsTheConnectionsWindowShutUntilNarrowingIsAcknowledged) {
+    const Quota tiny(1 << 20);
+    Peer peer(make_http2, &tiny);
+    peer.send(preface + acknowledgement + open_stream(1, "/full"));
+    peer.holds_back = true;
+    peer.send("");
+    const std::string piece = frame(data, 0, 1, std::string(16'000, 'x'));
+    EXPECT_EQ(peer.send(piece + piece + piece), "");
+    EXPECT_EQ(peer.send(acknowledgement), frame(window_update, 0, 0, number(48'000)));
+}
+
+TEST(Http2, ReadsWhileItCannotWriteUntilTheMemoryIsExhausted) {
+    Quota memory(1000);
+    Quota::Charge charge(memory);
+    const Peer peer(make_http2, &memory);
+    charge.set(1000);
+    EXPECT_TRUE(peer.protocol->wants_input(true));
+    charge.set(1001);
+    EXPECT_FALSE(peer.protocol->wants_input(true));
+    EXPECT_TRUE(peer.protocol->wants_input(false));
+}
+
+TEST(Http2, ARequestInheritsNothingFromADroppedOne) {
+    Peer peer(make_http2);
+    peer.send(preface + frame(headers, 4, 1, "\x83\x04\x05/drop\x40\x05token\x01t") + open_stream(3, "/b"));
+    EXPECT_EQ(peer.requests.at(0)->head.token, "");
 }
 
 TEST(Http2, ReadsAPaddedHeaderBlockInSeveralFramesHoweverItIsCut) {
@@ -270,6 +340,7 @@ TEST(Http2, GivesUpOnAClientThatAsksAndNeverReads) {
         wire::store_big_endian(&request[5], stream);
         peer.protocol->consume(request);
         ASSERT_LT(peer.protocol->unsent_bytes(), 33U << 20);
+        ASSERT_LT(stream, 1U << 20) << "the requests are no longer answered";
     }
     EXPECT_GT(peer.protocol->unsent_bytes(), 32U << 20);
 }
