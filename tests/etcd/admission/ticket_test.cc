@@ -160,7 +160,7 @@ TEST_F(Tickets, ASaturatedThreadLetsNoLongQueueGrow) {
     Backlog& backlog = account_->writes.backlog;
     const auto grow_to = [&](std::size_t calls) {
         backlog.open = backlog.waiting = backlog.queued = calls;
-        for (std::size_t served = 0; served < rate_sample_min; ++served)
+        for (std::size_t served = 0; served < 256; ++served)  // about a call in a millisecond
             backlog.note_served();
         return admission_.judge(now_ += rate_period / 4, *account_, Kind::write, 5s);
     };
@@ -170,9 +170,9 @@ TEST_F(Tickets, ASaturatedThreadLetsNoLongQueueGrow) {
     EXPECT_EQ(grow_to(2500), std::nullopt) << "callers that wait for their replies stay at their peak";
     for (int period = 0; period < 5; ++period)
         EXPECT_EQ(grow_to(3000), Refusal::backlog);
-    EXPECT_EQ(grow_to(100), Refusal::overload);
+    EXPECT_EQ(grow_to(150), Refusal::overload);
     admission_.tick(now_, saturated_permille - 1);
-    EXPECT_EQ(grow_to(100), std::nullopt);
+    EXPECT_EQ(grow_to(150), std::nullopt);
     grow_to(0);
 }
 
