@@ -119,8 +119,7 @@ void ApiLoop::wait() {
     polled_.wait(ignores_sockets ? std::min(timeout, pause) : timeout);
     if (!ignores_sockets && !polled_.is_ready(epoll_.fd())) return;
     for (const epoll_event& event : epoll_.ready()) {
-        if (!accepted_.at(event.data.fd)) continue;  // A child process may still have a closed socket.
-        Accepted& accepted = *accepted_[event.data.fd];
+        Accepted& accepted = *accepted_.at(event.data.fd);
         accepted.has_hung_up = (event.events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
         accepted.connection.note_readable();
         schedule(accepted);
@@ -256,7 +255,9 @@ void ApiLoop::close_slow_readers(Instant now) {
     }
 }
 
+// Closing alone leaves the socket in the set while another process refers to it, as a reader of /proc does.
 void ApiLoop::close(int fd) {
+    epoll_.control(EPOLL_CTL_DEL, fd, 0);
     accepted_[fd].reset();
     --connection_count_;
 }

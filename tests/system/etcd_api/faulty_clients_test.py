@@ -1,8 +1,12 @@
 """Clients that are slow, many or wrong cost bounded memory, and the others are served."""
+import ctypes
 import json
+import os
 import random
+import re
 import socket
 import struct
+import unittest
 
 from etcd_api.fixture import EtcdCase, Http2, b64, figure_of, grpc_message, prefix
 from harness.cluster import IS_SANITIZED, wait_for
@@ -10,6 +14,7 @@ from harness.cluster import IS_SANITIZED, wait_for
 RANGE, PUT, WATCH = "/etcdserverpb.KV/Range", "/etcdserverpb.KV/Put", "/etcdserverpb.Watch/Watch"
 SNAPSHOT = "/etcdserverpb.Maintenance/Snapshot"
 NODE_MIB = 32
+PIDFD_GETFD = 438  # the system call, on all architectures
 
 
 class Trouble(EtcdCase):
@@ -19,6 +24,25 @@ class Trouble(EtcdCase):
             mib += NODE_MIB + (stored_bytes >> 20)
         if not IS_SANITIZED:
             self.assertLess(figure_of(self.nodes[self.api()], figure) >> 10, mib)
+
+    @unittest.skipUnless(os.geteuid() == 0, "taking another process's descriptor needs root")
+    def test_a_closed_socket_that_another_process_still_holds(self):
+        """Each reader of /proc/PID/fd holds it for a moment."""
+        self.serve()
+        pid, connection = self.nodes[self.api()].pid, Http2(self.raw())
+        connection.ping()
+        port = connection.connection.getsockname()[1]
+        fd = int(re.search(rf"pid={pid},fd=(\d+)", self.sh(f"ss -tnHp 'dport = :{port}'"))[1])
+        process = os.pidfd_open(pid)
+        self.addCleanup(os.close, process)
+        copy = ctypes.CDLL(None).syscall(PIDFD_GETFD, process, fd, 0)
+        if copy < 0:
+            self.skipTest("this container forbids pidfd_getfd")
+        self.addCleanup(os.close, copy)
+        name = os.readlink(f"/proc/self/fd/{copy}")
+        connection.connection.shutdown(socket.SHUT_RDWR)
+        self.eventually(f"! ls -l /proc/{pid}/fd | grep -F '{name}'")
+        self.put("k", "v")
 
     def test_a_slow_watcher_misses_nothing_and_piles_nothing_up(self):
         self.serve()
