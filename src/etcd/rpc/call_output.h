@@ -19,7 +19,7 @@ class CallOutput {
         return is_open() ? responder_->unsent_on_connection() : 0;
     }
     [[nodiscard]] bool is_congested() const { return !is_open() || responder_->is_congested(); }
-    [[nodiscard]] bool has_too_much_unread() const;  // If so, further reads on the connection are refused.
+    [[nodiscard]] bool has_too_much_unread() const;  // If so, further reads on the connection wait.
     [[nodiscard]] std::size_t piece_bytes() const;   // So much may be sent, however little memory is left.
     [[nodiscard]] std::uint64_t sent_bytes() const { return sent_bytes_; }
     [[nodiscard]] bool is_within_message() const { return is_within_message_; }

@@ -44,6 +44,7 @@ std::size_t memory_of_parts(const Txn& txn) {
 bool answer_if_it_fits(Call& call, auto reply) {
     const Quota& unsent = call.gateway().shared.unsent_bytes;
     const std::size_t bytes = reply.ByteSizeLong();
+    if (bytes > admission::free_message_bytes && call.output().has_too_much_unread()) return false;
     if (bytes > call.output().piece_bytes() && unsent.used() + bytes > unsent.capacity()) return false;
     call.answer(reply);
     return true;
@@ -56,7 +57,6 @@ wire::RangePaging whole_range_paging(const GetOptions& options) {
 }
 
 void answer_range(Call& call, const std::string& key, const GetOptions& options, Result<GetResult>& result) {
-    if (call.output().has_too_much_unread()) return call.refuse(Refusal::reply_memory);
     if (!result && result.error().code != Code::too_large) return call.fail(result.error());
     if (!result || !answer_if_it_fits(call, reply_of(*result))) range_in_pages(call, key, options);
 }
@@ -108,7 +108,6 @@ void read_serializable(Call& call, const std::string& key, const GetOptions& opt
 
 void answer_txn(Call& call, const std::shared_ptr<const Txn>& txn, bool writes_nothing,
                 Result<TxnResult>& result) {
-    if (writes_nothing && call.output().has_too_much_unread()) return call.refuse(Refusal::reply_memory);
     if (result && !writes_nothing) return call.answer(reply_of(*result));
     if (result && answer_if_it_fits(call, reply_of(*result))) return;
     if (result || result.error().code == Code::too_large) return txn_in_pages(call, txn);

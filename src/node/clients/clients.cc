@@ -106,6 +106,8 @@ void Clients::note_large_reply(const Asker& asker, std::size_t bytes) {
 }
 
 void Clients::note_refusal(const Asker& asker, Refusal reason, std::string_view message) {
+    // etcd's API repeats such a read, and counts it itself if the call fails.
+    if (reason == Refusal::reply_memory && asker.route.is_in_process) return;
     overload_.note_refusal(reason, [&] {
         const std::string request =
             "a request (" + std::string(wire::name_of(asker.type)) + ") of " + name_of(asker);

@@ -27,6 +27,19 @@ class Budget(BudgetCase):
         self.load.check(self.load.keys(PODS), start(self.etcd, "Range", **under(PODS), limit=10_000).result().kvs)
         self.assert_within_budget()
 
+    def test_lists_wait_while_their_client_has_much_to_read(self):
+        self.run_within(256)
+        self.fill(PODS, 4000, 1)
+        relay, client = self.slow_client()
+        ranges = [start(client, "Range", **under(PODS), limit=200) for _ in range(150)]
+        transactions = [start(client, "Txn", success=[dict(request_range=dict(under(PODS), limit=200))]) for _ in range(50)]
+        relay.await_pause()
+        self.await_metric("m1", "etcd_mvcc_range_total", lambda count: count >= 64)
+        relay.resume()
+        self.assertEqual({len(call.result().kvs) for call in ranges}, {200})
+        self.assertEqual({len(call.result().responses[0].response_range.kvs) for call in transactions}, {200})
+        self.assert_within_budget()
+
     def test_a_delete_under_watches_can_be_reverted(self):
         self.run_within(256)
         self.fill(PODS, 20_000, 60)
