@@ -10,6 +10,8 @@ import unittest
 
 from etcd_api.fixture import EtcdCase, Http2, b64, figure_of, grpc_message, prefix
 from harness.cluster import IS_SANITIZED, wait_for
+from harness.conditions import HOST
+from kvd.fixture import fetch
 
 RANGE, PUT, WATCH = "/etcdserverpb.KV/Range", "/etcdserverpb.KV/Put", "/etcdserverpb.Watch/Watch"
 SNAPSHOT = "/etcdserverpb.Maintenance/Snapshot"
@@ -71,8 +73,11 @@ class Trouble(EtcdCase):
         client = Http2(self.raw())
         for _ in range(600):
             client.open(RANGE, grpc_message(b"\x0a\x01k"), Http2.END_STREAM)
-        next(flags for kind, flags, _, _ in client.frames() if kind == Http2.HEADERS and flags & Http2.END_STREAM)  # a refusal
+        def metrics():
+            return fetch(f"http://{HOST}:{self.ports['n1']}/metrics")[1]
+        wait_for(lambda: re.search(r'(?m)^grpc_server_msg_received_total\{grpc_method="Range",.* 600$', metrics()), self.logs)
         self.assertEqual(self.call("kv/range", {"key": b64("k")})["count"], "1")
+        self.assertRegex(metrics(), r'(?m)^grpc_server_handled_total\{grpc_code="ResourceExhausted",grpc_method="Range",.* 0$', "the reads wait")
         self.assert_memory_below(300)
 
     def test_snapshots_that_nobody_reads(self):
