@@ -20,7 +20,7 @@ TUNABLES = "glibc.cpu.x86_rep_movsb_threshold=0x7fffffff:glibc.cpu.x86_rep_stosb
 def measure(workload, load):
     profile = f"callgrind.{load.replace(' ', '_')}"
     run = subprocess.run(
-        ["valgrind", "--tool=callgrind", "--toggle-collect=measured_part*", f"--callgrind-out-file={profile}",
+        ["valgrind", "--tool=callgrind", "--toggle-collect=kvbus::cost::measured_part*", f"--callgrind-out-file={profile}",
          Path(workload).resolve(), *load.split()],
         cwd=Path(workload).parent.parent, env={**os.environ, "GLIBC_TUNABLES": TUNABLES},
         capture_output=True, text=True)
@@ -41,12 +41,12 @@ def main():
         BASELINE.write_text(json.dumps(measured, indent=2) + "\n")
         baseline = measured
     worst = 0
-    print(f"{'in flight':10}{'per operation':14}{'baseline':>10}{'now':>10}")
+    print(f"{'load':12}{'per operation':14}{'baseline':>10}{'now':>10}")
     for load, figures in measured.items():
         for name, now in figures.items():
             change = now / baseline[load][name] - 1
             worst = max(worst, abs(change))
-            print(f"{load:10}{name:14}{baseline[load][name]:10}{now:10}{change:+9.1%}")
+            print(f"{load:12}{name:14}{baseline[load][name]:10}{now:10}{change:+9.1%}")
     if worst > TOLERANCE:
         return (f"A figure moved by more than {TOLERANCE:.0%}. `callgrind_annotate build/callgrind.put_256` shows "
                 f"where. If that is meant: python3 {sys.argv[0]} {sys.argv[1]} --rewrite")
