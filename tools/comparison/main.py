@@ -64,7 +64,7 @@ def parse_flags() -> argparse.Namespace:
                         help="also write each run to this file, one line each")
     parser.add_argument("--baseline", type=programs_directory, metavar="DIR",
                         help="the build in DIR in place of etcd, to find regressions; alone or with --fleet; "
-                             "with --member or --slow-disks, a further column")
+                             "with --member, --slow-disks or --headline, a further column")
     alone = parser.add_argument_group("other benchmarks, in place of the one with a pipelining client")
     mode = alone.add_mutually_exclusive_group()
     mode.add_argument("--fleet", nargs="*", metavar="ROW", help="many clients and steady rates; all rows, or those with these words")
@@ -94,8 +94,8 @@ def parse_flags() -> argparse.Namespace:
     alone.add_argument("--parts", nargs="+", choices=member.large.PARTS, default=member.large.PARTS, help="of --large (default: all)")
     flags = parser.parse_args()
     flags.runs_members = any(given is not None for given in (flags.member, flags.slow_disks, flags.large, flags.headline))
-    if flags.headline and (flags.baseline or flags.no_etcd):
-        parser.error("--headline compares one build with etcd; to measure another build, use --programs DIR")
+    if flags.headline and flags.no_etcd:
+        parser.error("--headline compares a build with etcd, so it does not go with --no-etcd")
     if not flags.runs_members:
         flags.seconds = flags.seconds or 5
         if flags.no_etcd or flags.member_flags:
@@ -105,7 +105,7 @@ def parse_flags() -> argparse.Namespace:
             if directory and not os.access(directory / program, os.X_OK):
                 parser.error(f"argument {flag}: {directory} has no {program}; it takes a directory like build/bin")
     if flags.baseline and (flags.report or flags.scaling or flags.growth is not None or flags.workloads is not None):
-        parser.error("--baseline goes alone or with --fleet, --member or --slow-disks; to measure another build, use --programs DIR")
+        parser.error("--baseline goes alone or with --fleet, --member, --slow-disks or --headline; to measure another build, use --programs DIR")
     return flags
 
 

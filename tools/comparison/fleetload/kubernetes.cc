@@ -7,6 +7,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstring>
+#include <deque>
 #include <iostream>
 #include <random>
 #include <sstream>
@@ -42,6 +43,8 @@ struct Kind {
     double rate = 0;
     std::size_t watchers = 0, writes = 0;
     std::vector<Object> objects{};
+    std::int64_t written = 0;              // The revision of the last acknowledged write.
+    std::deque<std::int64_t> delivered{};  // For each watcher, that of its last event.
 };
 
 // The end of a value, where an object has its status, says when its write was due.
@@ -53,6 +56,11 @@ Instant stamp_in(const std::string& value) {
     Instant due;
     std::memcpy(&due, value.data() + value.size() - sizeof due, sizeof due);
     return due;
+}
+
+bool lacks_events(const Kind& kind) {
+    return std::ranges::any_of(kind.delivered,
+                               [&](std::int64_t revision) { return revision < kind.written; });
 }
 
 void select_kind(auto& request, const std::string& name) {
@@ -75,10 +83,10 @@ class ApiServers {
             if (kind.objects.size() != keys || keys == 0 || bytes < sizeof(Instant))
                 throw std::runtime_error("the store does not have the objects of " + text);
             for (std::size_t watcher = 0; watcher < kind.watchers; ++watcher)
-                watch(kind.name);
+                watch(kind.name, kind.delivered.emplace_back());
         }
         for (std::size_t number = 0; number < settings.idle_watches; ++number)
-            watch("idle" + std::to_string(number));
+            watch("idle" + std::to_string(number), idle_delivered_);
         await_replies();
     }
 
@@ -128,7 +136,7 @@ class ApiServers {
 
     void await_replies() {
         const Instant deadline = monotonic_now() + std::chrono::minutes{1};
-        while (awaited_calls_ > 0 || awaited_events_ > 0) {
+        while (awaited_calls_ > 0 || std::ranges::any_of(kinds_, lacks_events)) {
             if (monotonic_now() > deadline)
                 throw std::runtime_error("calls or watch events are missing after a minute");
             receive(Duration::max());
@@ -158,20 +166,21 @@ class ApiServers {
         }
     }
 
-    void watch(const std::string& name) {
+    void watch(const std::string& name, std::int64_t& delivered) {
         pb::WatchRequest request;
         pb::WatchCreate& create = *request.mutable_create_request();
         select_kind(create, name);
         create.set_prev_kv(true);
         create.set_progress_notify(true);
-        const auto on_reply = [this](std::string_view message) {
+        const auto on_reply = [this, &delivered](std::string_view message) {
             parse(watch_reply_, message);
             if (watch_reply_.canceled()) failure_ = "a watch has ended: " + watch_reply_.cancel_reason();
             if (watch_reply_.created()) --awaited_calls_;
             const Instant now = monotonic_now();
-            for (const pb::Event& event : watch_reply_.events())
+            for (const pb::Event& event : watch_reply_.events()) {
                 events.latencies.push_back(now - stamp_in(event.kv().value()));
-            awaited_events_ -= watch_reply_.events_size();
+                delivered = event.kv().mod_revision();
+            }
         };
         start(request, {"/etcdserverpb.Watch/Watch", true, on_reply,
                         [this](int, bool) { failure_ = "a watch has ended"; }});
@@ -200,7 +209,7 @@ class ApiServers {
             parse(reply, message);
             if (reply.succeeded()) {
                 object.record.set_mod_revision(reply.header().revision());
-                awaited_events_ += static_cast<std::int64_t>(kind.watchers);
+                kind.written = std::max(kind.written, reply.header().revision());
             } else {
                 // An earlier write was applied, although its call had failed.
                 object.record.set_mod_revision(reply.responses(0).response_range().kvs(0).mod_revision());
@@ -234,8 +243,8 @@ class ApiServers {
     std::vector<std::size_t> unflushed_;
     std::size_t turn_ = 0;
     std::int64_t awaited_calls_ = 0;
-    std::int64_t awaited_events_ = 0;  // Negative while events have overtaken the replies to their writes.
-    pb::WatchReply watch_reply_;       // It keeps its buffers.
+    std::int64_t idle_delivered_ = 0;
+    pb::WatchReply watch_reply_;  // It keeps its buffers.
     std::string failure_;
     std::mt19937_64 random_{std::random_device{}()};
 };

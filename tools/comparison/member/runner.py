@@ -157,12 +157,13 @@ def headline_report(flags: Namespace, cleanup: ExitStack) -> str:
     runs = run_rows((figure.row for figure in headline.FIGURES), flags, cleanup)
     results = {}
     for figure in headline.FIGURES:
-        ours, theirs = (summary(own, figure.name) for own in runs[figure.row].values())
+        ours, *_, theirs = (summary(own, figure.name) for own in runs[figure.row].values())
         if ours is None or theirs is None:
             raise Failure(f"the row '{figure.row}' has no figure '{figure.name}', because no call succeeded")
         results[figure] = ours, theirs
-    flags.headline.write_text(headline.chart(results, programs_of(flags)))
-    print(headline.table(results, programs_of(flags)), end="\n\n", flush=True)
+    program, *_, etcd = programs_of(flags)  # A baseline appears only in the tables of the rows.
+    flags.headline.write_text(headline.chart(results, [program, etcd]))
+    print(headline.table(results, [program, etcd]), end="\n\n", flush=True)
     if violations := headline.violations(results):
         raise Failure("\n".join([*violations, steal.report(ticks, steal.cpu_ticks())]))
     return f"Medians of {flags.rounds}. All ratios are within their bounds."
