@@ -39,6 +39,7 @@ enum class Sometimes : std::uint8_t {
     started_with_uncommitted_entries,
     append_of_older_term_refused,
     heartbeat_of_older_term_refused,
+    append_postpones_heartbeat,
     append_reply_of_older_term_ignored,
     reply_of_older_term_ignored,
 

@@ -12,6 +12,18 @@
 namespace kvbus::raft {
 namespace {
 
+// Only the reply to a heartbeat reports a follower's free disk space. These two bound the age of that report,
+// and the space that the log has taken since.
+constexpr int heartbeats_replaced_max = 4;
+constexpr std::uint64_t bytes_between_heartbeats_max = 256 << 10;
+
+// Heartbeats also detect lost messages and stalled disks, and repeat what was lost.
+bool needs_regular_heartbeats(const Progress& follower) {
+    if (follower.mode() != Mode::replicate || !follower.is_idle()) return true;
+    if (follower.acknowledged_round < follower.sent_round) return true;
+    return follower.room() != Room::enough || follower.recent_appends.bytes > bytes_between_heartbeats_max;
+}
+
 Instant last_heard(const State& state, NodeId voter) {
     if (voter == state.config.self) return state.now;
     return std::ranges::find(state.leadership->followers, voter, &Progress::id)->heard();
@@ -69,14 +81,30 @@ void lead_by_clock(State& state) {
     LeaderState& leadership = *state.leadership;
     if (state.now < leadership.heartbeat_due) return;
     leadership.heartbeat_due = state.now + state.config.heartbeat_interval;
+    leadership.heartbeat_due_max =
+        leadership.heartbeat_due + heartbeats_replaced_max * state.config.heartbeat_interval;
     ++leadership.round;
     if (leadership.handover) leadership.handover->is_sent = false;  // what was said may be lost
     for (Progress& progress : leadership.followers) {
         progress.heartbeat_sent(leadership.round);
+        progress.recent_appends = {};
         send_heartbeat(state, progress);
         if (progress.mode() == Mode::snapshot) offer_snapshot(state, progress);
     }
     repeat_records(state);
+}
+
+// All followers share one timer. A witness gets no Appends, so its cluster keeps the regular heartbeats.
+void postpone_heartbeat(State& state) {
+    LeaderState& leadership = *state.leadership;
+    Instant due = leadership.heartbeat_due_max;
+    for (const Progress& follower : leadership.followers) {
+        if (needs_regular_heartbeats(follower)) return;
+        due = std::min(due, follower.recent_appends.last_sent + state.config.heartbeat_interval);
+    }
+    if (due <= leadership.heartbeat_due) return;
+    sometimes(Sometimes::append_postpones_heartbeat);
+    leadership.heartbeat_due = due;
 }
 
 void restart_quorum_check(State& state, Instant from) {

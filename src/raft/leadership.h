@@ -18,6 +18,10 @@ void restart_quorum_check(State& state, Instant from);
 void lead_by_clock(State& state);
 [[nodiscard]] Instant leader_deadline(const State& state);
 
+// An acknowledged Append has told both sides that the other one lives, so the next heartbeat may follow a
+// whole interval after that Append. Call it after each acknowledgement.
+void postpone_heartbeat(State& state);
+
 // Every message of a follower in the current term counts as a sign of life.
 [[nodiscard]] Progress* follower(State& state, NodeId id);  // none when not leading
 void follower_lost(State& state, NodeId id);

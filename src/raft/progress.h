@@ -30,6 +30,12 @@ struct Pace {
     bool has_waiting_news = false;
 };
 
+// The Appends that a follower was sent since its last regular heartbeat; for raft/leadership.h.
+struct RecentAppends {
+    Instant last_sent{};
+    std::uint64_t bytes = 0;
+};
+
 // For raft/failure_detector.h.
 struct Activity {
     Instant answered;  // The last reply to a heartbeat or to entries arrived then.
@@ -99,6 +105,7 @@ class Progress {
     EntryId sent_last;  // The last Append ended here.
     SendWindow window;
     Pace pace;
+    RecentAppends recent_appends;
     Activity activity;
 
   private:

@@ -24,6 +24,7 @@ std::uint64_t bytes_of(const std::vector<Entry>& entries) {
 void send_append(State& state, Progress& follower, EntryId previous, std::vector<Entry> entries) {
     follower.sent_last = entries.empty() ? previous : entries.back().id;
     follower.sent_commit = std::max(follower.sent_commit, std::min(state.commit, follower.sent_last.index));
+    follower.recent_appends = {state.now, follower.recent_appends.bytes + bytes_of(entries)};
     state.send_to(follower.id(), Append{previous, state.commit, std::move(entries)});
 }
 
@@ -136,6 +137,7 @@ void handle_append_reply(State& state, NodeId from, const AppendReply& reply) {
             const std::uint64_t bytes = unacknowledged - progress->unacknowledged_bytes();
             progress->window.note_acknowledged(state.config, state.now, bytes);
             note_advance(state, *progress, bytes);
+            postpone_heartbeat(state);
         }
         return advance_commit(state);
     }

@@ -96,8 +96,9 @@ struct StandIn {
 struct LeaderState {
     std::vector<Progress> followers;  // all members but this node, in the order of their ids
     Instant heartbeat_due;
-    Instant excused;          // CheckQuorum counts from here at the earliest: this node was stalled before
-    std::uint64_t round = 0;  // the last one that was sent
+    Instant heartbeat_due_max;  // Appends postpone the heartbeat no further than this.
+    Instant excused;            // CheckQuorum counts from here at the earliest: this node was stalled before
+    std::uint64_t round = 0;    // the last one that was sent
     std::vector<WaitingRead> waiting_reads;
     std::optional<ReadRound> read_round;  // under way
     std::optional<Handover> handover;

@@ -38,6 +38,7 @@ constexpr std::array states_in_order = std::to_array<SometimesInfo>({
     {Sometimes::started_with_uncommitted_entries, "started-with-uncommitted-entries"},
     {Sometimes::append_of_older_term_refused, "append-of-older-term-refused"},
     {Sometimes::heartbeat_of_older_term_refused, "heartbeat-of-older-term-refused"},
+    {Sometimes::append_postpones_heartbeat, "append-postpones-heartbeat"},
     {Sometimes::append_reply_of_older_term_ignored, "append-reply-of-older-term-ignored"},
     {Sometimes::reply_of_older_term_ignored, "reply-of-older-term-ignored"},
 
