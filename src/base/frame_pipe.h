@@ -12,17 +12,20 @@
 #include <string>
 #include <utility>
 
+#include <kvbus/types.h>
+
 #include "base/poll_set.h"
 #include "base/wake.h"
 
 namespace kvbus {
 
-// One direction of a pipe. The reader may sleep only while the queue is empty.
+// One direction of a pipe. The reader may go to sleep only while the queue is empty.
 class FrameQueue {
   public:
     explicit FrameQueue(std::shared_ptr<Wake> reader) : reader_(std::move(reader)) {}
 
-    // The reader is not woken before flush(), so that the frames of one turn cost one wake-up.
+    // The reader is not woken before flush(), so that the frames of one turn cost one wake-up. Without a
+    // flush, the frame waits until something else wakes the reader.
     void push(std::string frame) {
         const std::lock_guard lock(mutex_);
         needs_wake_ = needs_wake_ || frames_.empty();
@@ -95,12 +98,25 @@ class FramePipe {
     // The client may read it once the server has closed the pipe.
     [[nodiscard]] const std::optional<Failure>& failure() const { return failure_; }
 
+    // A node in this process publishes each new revision before it looks whether it may sleep. A client reads
+    // the revision after it has pushed a request. So either the client sees the revision, or the node the
+    // request.
+    void publish(Revision revision) {
+        if (revision_.load(std::memory_order_relaxed) != revision) revision_ = revision;
+    }
+    // False if the server publishes no revisions.
+    [[nodiscard]] bool is_server_before(Revision revision) const {
+        const Revision published = revision_;
+        return published && published < revision;
+    }
+
     FrameQueue requests;
     FrameQueue replies;
 
   private:
     std::atomic<State> state_ = State::connecting;
     std::optional<Failure> failure_;
+    std::atomic<Revision> revision_{};
 };
 
 }  // namespace kvbus

@@ -202,6 +202,10 @@ void Loop::flush() {
     state_->local->flush();
 }
 
+void Loop::publish(Revision revision) {
+    state_->local->publish(revision);
+}
+
 void Loop::change_over() {
     state_->peers.change_over();
 }

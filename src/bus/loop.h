@@ -80,6 +80,8 @@ class Loop {
     [[nodiscard]] const std::shared_ptr<LocalListener>& local_listener() const;
     void limit_queues(std::uint64_t bytes);  // changes BusOptions::queue_bytes_max for clients
     void flush();                            // sends what would otherwise wait for the end of this turn
+    // Tells the clients in this process. If it is called at all, then in each turn, after the last change.
+    void publish(Revision revision);
     void change_over();  // to PeerSockets::dealer_router, after this turn; may be repeated
 
     // Before run(): calls `readable` in every turn in which `fd` is readable. The descriptor stays the

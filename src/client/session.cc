@@ -161,6 +161,7 @@ std::string_view Session::next_frame(Instant now, EndpointId endpoint) {
     if (has_probe_for(endpoint)) append_probe();
     append_hold_if_due(now, endpoint);
     append_cancellations(endpoint);
+    frame_awaits_ = frame_requests_ > preamble ? Revision{} : Revision{UINT64_MAX};  // Each call lowers it.
     const bool room = pack_all(now, endpoint, lists(endpoint).pinned);
     if (room && check_.has_passed() && endpoints_.target(now) == endpoint && pack_paced(now, endpoint) &&
         pack_held(now, endpoint)) {
@@ -292,6 +293,7 @@ void Session::append_request(Instant now, EndpointId endpoint, Slot slot) {
     call.operation.append_to(frame_, id, node_timeout_ms(patience.hold), session);
     ++frame_requests_;
     frame_has_call_ = true;
+    frame_awaits_ = std::min(frame_awaits_, call.operation.awaited_revision());
     call.asked = endpoint;
     call.held_until =
         patience.is_last ? now + std::chrono::milliseconds{node_timeout_ms(patience.hold)} : never;

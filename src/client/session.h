@@ -129,6 +129,8 @@ class Session {
     // The next frame for a connected endpoint that can take one; empty when there is nothing to send. Counts
     // as sent. Valid until the next call of the session.
     [[nodiscard]] std::string_view next_frame(Instant now, EndpointId endpoint);
+    // No request in that frame has an answer before the node reaches this revision. None: some may have.
+    [[nodiscard]] Revision revision_awaited_by_frame() const { return frame_awaits_; }
     // The spare vector's memory is used again.
     [[nodiscard]] std::vector<Completion> take_completions(std::vector<Completion> spare = {});
 
@@ -244,7 +246,8 @@ class Session {
     StoredOperation spare_;  // the buffer for the next submit()
     std::string frame_;
     std::size_t frame_requests_ = 0;
-    bool frame_has_call_ = false;    // beside what the session asks for itself
+    bool frame_has_call_ = false;  // beside what the session asks for itself
+    Revision frame_awaits_;
     SharedIdentity frame_identity_;  // of the last call in the frame
     std::uint64_t bytes_ = 0;
     std::size_t watches_ = 0;            // under way

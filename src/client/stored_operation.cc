@@ -12,6 +12,7 @@ Result<void> StoredOperation::store(const Operation& operation) {
     if (bytes() > wire::limits::request_bytes_max)
         return wire::too_large("request", bytes(), wire::limits::request_bytes_max);
     may_be_held_ = resumes_watch_ = false;
+    awaited_revision_ = {};
     is_local_read_ = type() == wire::RequestType::range;
     only_waits_ =
         is_campaign() && std::get<machine::Campaign>(std::get<machine::Command>(operation).operation).token;
@@ -24,6 +25,8 @@ Result<void> StoredOperation::store(const Operation& operation) {
         may_be_held_ = watch->may_be_held;
         resumes_watch_ = watch->resumes;
         is_local_read_ = watch->from.value != 0;
+        // A new watch may be refused, and its caller waits to learn that.
+        if (watch->resumes && !watch->no_wait) awaited_revision_ = watch->from;
         watch_from_ = watch->from;
         watch_offset_ = watch->offset;
     }

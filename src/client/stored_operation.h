@@ -28,6 +28,8 @@ class StoredOperation : private wire::EncodedRequest {
     [[nodiscard]] bool is_watch() const { return type() == wire::RequestType::watch; }
     [[nodiscard]] bool may_be_held() const { return may_be_held_; }
     [[nodiscard]] bool resumes_watch() const { return resumes_watch_; }
+    // A node has no answer before it reaches this revision. None: it may answer at once.
+    [[nodiscard]] Revision awaited_revision() const { return awaited_revision_; }
     // Whether any node serves it from its own state. A watch from now on is not such a read: a node that lags
     // would begin it with writes that were acknowledged before.
     [[nodiscard]] bool is_local_read() const { return is_local_read_; }
@@ -50,6 +52,7 @@ class StoredOperation : private wire::EncodedRequest {
     [[nodiscard]] bool fits(const wire::Reply& reply) const;
 
   private:
+    Revision awaited_revision_;
     Revision watch_from_;
     std::uint64_t watch_offset_ = 0;
     bool may_be_held_ = false;

@@ -81,6 +81,11 @@ void LocalPort::flush() {
         client.pipe->replies.flush();
 }
 
+void LocalPort::publish(Revision revision) {
+    for (const auto& [id, client] : clients_)
+        client.pipe->publish(revision);
+}
+
 // The reply to an applied write cannot be refused any more. A relayed client that loses it asks again. The
 // API's own sessions never do, but their thread always reads, and the quota of saved replies bounds what they
 // get.

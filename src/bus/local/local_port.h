@@ -53,7 +53,8 @@ class LocalPort final : public node::Replies {
     void poll_for(PollSet& polled) const { polled.add(listener_->wake_->fd()); }
     [[nodiscard]] Instant deadline() const;
     void turn(Instant now, const PollSet& polled, Handler& handler);
-    void flush();  // Wakes the clients that have replies.
+    void flush();                     // Wakes the clients that have replies.
+    void publish(Revision revision);  // See FramePipe::publish().
     void shut_down();
 
     void send(const node::Route& route, std::string body) override;

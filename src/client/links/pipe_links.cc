@@ -13,6 +13,8 @@ constexpr Duration redial_pause = std::chrono::milliseconds{100};
 constexpr Duration refusal_pause = std::chrono::seconds{1};
 // Further calls wait in the session, which does not repeat what it has not sent.
 constexpr std::size_t unread_request_bytes_max = 2 << 20;
+// More unread requests would delay the write that wakes the node, and make the node seem busy.
+constexpr std::size_t unannounced_bytes_max = 16 << 10;
 constexpr Duration full_pipe_pause = std::chrono::microseconds{500};
 
 class PipeLinks final : public Driven {
@@ -59,20 +61,8 @@ class PipeLinks final : public Driven {
     }
 
     void send(Instant now) override {
-        for (std::size_t i = 0; i < links_.size(); ++i) {
-            if (!links_[i].pipe) continue;
-            FrameQueue& requests = links_[i].pipe->requests;
-            links_[i].due = now + full_pipe_pause;
-            while (requests.bytes() < unread_request_bytes_max && links_[i].due != never) {
-                const std::string_view frame = session_.next_frame(now, EndpointId{i + 1});
-                if (frame.empty()) {
-                    links_[i].due = never;
-                } else {
-                    requests.push(std::string(frame));
-                }
-            }
-            requests.flush();
-        }
+        for (std::size_t i = 0; i < links_.size(); ++i)
+            if (links_[i].pipe) send_to(now, EndpointId{i + 1}, links_[i]);
     }
 
     [[nodiscard]] std::size_t unread_bytes() const override {
@@ -93,6 +83,24 @@ class PipeLinks final : public Driven {
             *this = {};
         }
     };
+
+    // After each event a watch asks for the next one. The node could only park that request, so it is not
+    // woken for it: whatever brings the awaited revision wakes the node, which then reads the pipe too.
+    void send_to(Instant now, EndpointId endpoint, Link& link) {
+        FrameQueue& requests = link.pipe->requests;
+        bool has_work = false;
+        link.due = now + full_pipe_pause;
+        while (requests.bytes() < unread_request_bytes_max) {
+            const std::string_view frame = session_.next_frame(now, endpoint);
+            if (frame.empty()) {
+                link.due = never;
+                break;
+            }
+            requests.push(std::string(frame));
+            has_work = has_work || !link.pipe->is_server_before(session_.revision_awaited_by_frame());
+        }
+        if (has_work || requests.bytes() > unannounced_bytes_max) requests.flush();
+    }
 
     // A reply that was sent before the pipe closed still counts.
     void receive_from(EndpointId endpoint, Link& link) {

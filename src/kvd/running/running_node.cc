@@ -135,6 +135,7 @@ class RunningNode final : public bus::Handler {
         end_after_standstill(now);  // Queued input may arrive only after this turn.
         node_.turn(now);
         if (config_.on_turn) next_host_turn_ = config_.on_turn(now, node_);
+        bus_.publish(node_.machine().revision());
         bus_.flush();
         if (node_.is_removed()) return end_as_removed();
         if (config_.form == MemberForm::kvbus_etcd && node_.has_lost_log()) return end_without_log();
