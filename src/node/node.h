@@ -200,6 +200,9 @@ class Node {
     // `clients` must stay valid for as long as the node is used.
     void set_api_clients(ApiClients* clients);
     [[nodiscard]] WriteCredit write_credit(Instant now) const;
+    // Whether the memory pressure is so high that the history yields. Unlike status(), it makes no system
+    // call.
+    [[nodiscard]] bool is_short_of_memory() const;
 
     // Takes request_timeout, disk_free_bytes_min, memory_limit_bytes, memory, history_age_min,
     // machine.history, snapshots, txn_operations_max, held_level, leader_priority and settings from there.

@@ -142,6 +142,9 @@ wire::NodeStatus Node::status(Instant now) const {
     status.header = state_->answers.header();
     return status;
 }
+bool Node::is_short_of_memory() const {
+    return state_->memory.pressure() >= Pressure::drops_history;
+}
 WriteCredit Node::write_credit(Instant now) const {
     return state_->writes.credit(now);
 }

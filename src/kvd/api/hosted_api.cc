@@ -64,10 +64,9 @@ void HostedApi::turn(Instant now) {
     if (now >= next_memory_update_) {
         next_memory_update_ = now + memory_update_interval;
         const machine::Machine& machine = node_.machine();
-        const auto pressure = static_cast<node::Pressure>(node_.status(now).memory_pressure);
         server_->set_memory(api_memory(
             config_.memory, machine.memory_bytes() + machine.held_bytes() + machine.retained_event_bytes(),
-            pressure >= node::Pressure::drops_history));
+            node_.is_short_of_memory()));
     }
     const etcd::LeaderState before = leader_;
     if (node_.core().role().leader) {

@@ -41,6 +41,7 @@ class MemoryGovernor {
     // A sweep allocates a tombstone for each deleted key, so near the quota it waits for their release.
     [[nodiscard]] bool should_sweep() const;
     void add_figures(wire::NodeStatus& status) const;
+    [[nodiscard]] Pressure pressure() const { return pressure_; }
 
   private:
     struct Waiting {
