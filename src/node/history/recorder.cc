@@ -180,7 +180,14 @@ void HistoryRecorder::submit() {
         rest.first = block_.end.revision;
         rest.step = {};
     }
-    store_.append(std::exchange(block_, {.first = block_.end, .end = block_.end}));
+    wire::HistoryBlock next{.first = block_.end, .end = block_.end};
+    // Under load the next block fills up too, and would be copied to fresh memory at each doubling.
+    if (is_block_full()) {
+        next.events.reserve(std::min(block_.events.size(), index_bytes_max) + copied_bytes_per_part);
+        next.values.reserve(std::min<std::size_t>(block_.values.size(), block_bytes_) +
+                            copied_bytes_per_part);
+    }
+    store_.append(std::exchange(block_, std::move(next)));
 }
 
 }  // namespace kvbus::node
