@@ -9,13 +9,15 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/check.h"
+
 namespace kvbus::etcd {
 namespace {
 
 using End = Transfer::End;
 
 constexpr std::size_t turn_bytes = 256 << 10;  // Each direction yields to other connections after so much.
-constexpr std::size_t idle_output_max = 16 << 10;
+constexpr std::size_t spare_bytes_max = 2 * turn_bytes;
 constexpr std::string_view http2_start = "PRI ";
 // A client that is still reading its last response sends window updates more often than this.
 constexpr int quiet_ticks_to_close = 2;
@@ -37,12 +39,10 @@ void Connection::shut_down() {
     if (protocol_) protocol_->shut_down();
 }
 
-std::optional<Connection::Interest> Connection::turn() {
+std::optional<Connection::Interest> Connection::turn(std::string& spare) {
     const End reading = should_close_ ? End::closed : read_some();
     if (reading == End::closed || (protocol_ && protocol_->is_broken())) return std::nullopt;
-    const End writing = protocol_ ? write_some() : End::needs_readable;
-    // The budget counts only the size of the buffer.
-    if (output_.capacity() > std::max(2 * output_.size(), idle_output_max)) output_.shrink_to_fit();
+    const End writing = protocol_ ? write_through(spare) : End::needs_readable;
     if (writing == End::closed) return std::nullopt;
     if (output_.empty() && protocol_ && protocol_->is_over()) begin_lingering();
     if (may_close()) return std::nullopt;
@@ -96,6 +96,17 @@ void Connection::consume(std::string_view bytes) {
     if (first_bytes_.size() < http2_start.size()) return;
     protocol_ = first_bytes_.starts_with(http2_start) ? make_http2(host_) : make_http1(host_);
     protocol_->consume(std::exchange(first_bytes_, {}));
+}
+
+// The connection keeps a buffer only while its socket is full.
+End Connection::write_through(std::string& spare) {
+    KV_CHECK(spare.empty());
+    if (output_.empty()) output_.swap(spare);
+    const End end = write_some();
+    if (output_.empty() && output_.capacity() <= spare_bytes_max) output_.swap(spare);
+    // The budget counts only the size of the buffer.
+    if (output_.capacity() > 2 * output_.size()) output_.shrink_to_fit();
+    return end;
 }
 
 // Returns End::needs_readable when everything is sent.

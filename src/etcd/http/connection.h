@@ -32,9 +32,14 @@ class Connection {
     void prefetch() const {
         if (protocol_) protocol_->prefetch();
     }
+    void keep_tls_buffers() {
+        if (tls_) tls_->keep_buffers();
+    }
     void note_readable() { may_read_ = true; }
     // Reads and writes a bounded amount. Returns nothing once the connection has ended.
-    [[nodiscard]] std::optional<Interest> turn();
+    // `spare` is an empty buffer that the connections of a thread share, for output that the socket takes at
+    // once.
+    [[nodiscard]] std::optional<Interest> turn(std::string& spare);
     void shut_down();
     // Call it about four times a second. Returns false once the connection has ended.
     [[nodiscard]] bool tick();
@@ -49,6 +54,7 @@ class Connection {
   private:
     [[nodiscard]] bool wants_input() const;
     [[nodiscard]] Transfer::End read_some();
+    [[nodiscard]] Transfer::End write_through(std::string& spare);
     [[nodiscard]] Transfer::End write_some();
     void consume(std::string_view bytes);
     void begin_lingering();

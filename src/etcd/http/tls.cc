@@ -195,6 +195,10 @@ Transfer TlsStream::write(std::string_view bytes) {
     return transfer_of(succeeded, written);
 }
 
+void TlsStream::keep_buffers() {
+    SSL_clear_mode(ssl_, SSL_MODE_RELEASE_BUFFERS);
+}
+
 Transfer TlsStream::transfer_of(int succeeded, std::size_t bytes) {
     if (succeeded == 1) return {bytes};
     const int error = SSL_get_error(ssl_, succeeded);

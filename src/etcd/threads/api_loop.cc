@@ -20,11 +20,20 @@ using namespace std::chrono_literals;
 constexpr Duration silence_max = 10s;   // A new connection must complete TLS and send within this time.
 constexpr Duration stop_time_max = 7s;  // as in etcd
 constexpr Duration slow_reader_timeout = 2s;
+constexpr std::uint32_t turns_of_busy_connection = 64;  // A connection for a call or two takes far fewer.
 
 // By default the kernel queues 4 MiB for each slow reader, which a cgroup counts and the budget cannot see.
 int socket_unsent_max(const Quota& unsent) {
     constexpr std::size_t slow_readers = 256, least = 16 << 10, most = 128 << 10;
     return static_cast<int>(std::clamp(unsent.capacity() / slow_readers, least, most));
+}
+
+// A few connections, such as those of API servers, carry many calls each. Among thousands, most are idle.
+std::size_t connections_with_buffers(const Gateway& gateway) {
+    constexpr std::size_t share_of_output = 16, connections_max = 128;
+    const std::size_t bytes =
+        gateway.shared.unsent_bytes.capacity() / share_of_output / gateway.options.threads;
+    return std::min(bytes / TlsStream::buffer_bytes, connections_max);
 }
 
 // After 80 s, the kernel closes the connection of a client that is gone or reads nothing.
@@ -210,7 +219,8 @@ void ApiLoop::serve_due_connections() {
 
 void ApiLoop::serve(Accepted& accepted) {
     accepted.is_due = false;
-    const auto interest = accepted.connection.turn();
+    if (++accepted.turns % turns_of_busy_connection == 0) keep_tls_buffers(accepted);
+    const auto interest = accepted.connection.turn(spare_output_);
     if (!interest || (accepted.has_hung_up && !interest->readable)) {
         warn_of_handshake(accepted.connection);
         return close(accepted.fd);
@@ -222,6 +232,13 @@ void ApiLoop::serve(Accepted& accepted) {
     if (!interest->is_due) return;
     schedule(accepted);
     if (accepted.connection.has_unread_input()) gateway_.has_unread_input = true;
+}
+
+void ApiLoop::keep_tls_buffers(Accepted& accepted) {
+    if (accepted.keeps_buffers || buffer_keepers_ >= connections_with_buffers(gateway_)) return;
+    accepted.keeps_buffers = true;
+    ++buffer_keepers_;
+    accepted.connection.keep_tls_buffers();
 }
 
 // Rounding down keeps small replies from touching the counter that all threads share.
@@ -258,6 +275,7 @@ void ApiLoop::close_slow_readers(Instant now) {
 // Closing alone leaves the socket in the set while another process refers to it, as a reader of /proc does.
 void ApiLoop::close(int fd) {
     epoll_.control(EPOLL_CTL_DEL, fd, 0);
+    if (accepted_[fd]->keeps_buffers) --buffer_keepers_;
     accepted_[fd].reset();
     --connection_count_;
 }

@@ -52,6 +52,8 @@ class ApiLoop {
         const Instant since = monotonic_now();
         const std::shared_ptr<Origin> origin = std::make_shared<Origin>();
         std::uint32_t events = EPOLLIN | EPOLLRDHUP;
+        std::uint32_t turns = 0;
+        bool keeps_buffers = false;
         bool has_request = false;
         bool is_due = false;
         bool has_hung_up = false;
@@ -69,6 +71,7 @@ class ApiLoop {
     void schedule(Accepted& accepted);
     void serve_due_connections();
     void serve(Accepted& accepted);
+    void keep_tls_buffers(Accepted& accepted);
     static void count_unsent(Accepted& accepted);
     void close(int fd);
     void close_slow_readers(Instant now);
@@ -81,9 +84,11 @@ class ApiLoop {
     PollSet polled_;
     Epoll epoll_;
     std::vector<int> due_;
+    std::string spare_output_;                         // See Connection::turn().
     std::vector<std::unique_ptr<Accepted>> accepted_;  // by descriptor; null for those of others
     std::atomic<std::size_t> connection_count_ = 0;
-    Instant next_tick_ = never;  // It is `never` before begin().
+    std::size_t buffer_keepers_ = 0;  // Connections with keeps_buffers.
+    Instant next_tick_ = never;       // It is `never` before begin().
     Instant last_tick_{};
     Duration busy_{};  // since the last tick
     Instant drain_by_ = never;

@@ -18,6 +18,7 @@ PeerStream::PeerStream(Descriptor socket, std::shared_ptr<PeerTls> certificates,
     } else {
         tls_.emplace(accepted_by_, socket_.fd());
     }
+    tls_->keep_buffers();  // The peer port has few connections, and most are busy.
 }
 
 Transfer PeerStream::read(std::span<char> buffer) {
