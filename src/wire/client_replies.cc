@@ -122,15 +122,15 @@ void WatchReplyBuilder::add(const machine::Event& event, const WatchRequest& req
     if (!request.prev_kv) sent.previous.reset();
     if (request.keys_only) sent.record.value = {};
     if (request.keys_only && sent.previous) sent.previous->value = {};
-    append_array(bytes_, [&](auto& io) { fields(io, std::as_const(sent)); });
+    append_large_array(bytes_, [&](auto& io) { fields(io, std::as_const(sent)); });
     ++count_;
 }
 
 void WatchReplyBuilder::append_to(std::string& out, const ReplyHead& head, Revision next,
                                   std::uint64_t next_offset) const {
     const EncodedList events{count_, bytes_};
-    append_array(out,
-                 behind_head(head, Code::ok, [&](auto& io) { watch_fields(io, next, next_offset, events); }));
+    append_large_array(
+        out, behind_head(head, Code::ok, [&](auto& io) { watch_fields(io, next, next_offset, events); }));
 }
 
 void append_lease_status_reply(std::string& out, const ReplyHead& head, const machine::LeaseStatus& status) {

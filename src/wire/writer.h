@@ -88,7 +88,11 @@ class BasicWriter : public Visitor {
     }
     void write_form(const EncodedList& list) {
         output_.array(list.count);
-        output_.buffer().append(list.bytes);
+        if constexpr (Of<Output, SizeBound>) {
+            output_.total += list.bytes.size();
+        } else {
+            output_.buffer().append(list.bytes);
+        }
     }
     void write_form(const raft::Membership& membership) {
         if constexpr (Of<Output, SizeBound>) {

@@ -74,5 +74,31 @@ TEST(Layout, TheTextsAndTheirGapsAreTheWholeMessage) {
     }
 }
 
+TEST(Layout, AnEventHasTheBytesThatLibprotobufWrites) {
+    Random random(1);
+    LaidOutReply numbers{random, true};
+    const auto any_record = [&] {
+        return KeyValue{std::string(1 + random.below(200), 'k'),
+                        std::string(random.below(3) * 9000, '\xff'),
+                        Revision{numbers.any_number()},
+                        Revision{numbers.any_number()},
+                        numbers.any_number(),
+                        LeaseId{numbers.any_number()}};
+    };
+    for (int round = 0; round < 600; ++round) {
+        WatchEvent event{.is_put = random.below(2) == 0, .kv = any_record()};
+        if (random.below(2) == 0) event.previous = any_record();
+        const std::string encoded = encode_event(event);
+
+        if (!event.is_put) event.kv = {.key = event.kv.key, .mod_revision = event.kv.mod_revision};
+        pb::WatchReply reply;
+        pb::Event& expected = *reply.add_events();
+        expected.set_type(event.is_put ? pb::Event::PUT : pb::Event::DELETE);
+        *expected.mutable_kv() = message_of(event.kv);
+        if (event.previous) *expected.mutable_prev_kv() = message_of(*event.previous);
+        ASSERT_EQ(encoded, reply.SerializeAsString()) << round;
+    }
+}
+
 }  // namespace
 }  // namespace kvbus::etcd

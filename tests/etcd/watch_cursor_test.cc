@@ -10,19 +10,24 @@ namespace {
 using testing::ElementsAre;
 using Revisions = std::vector<std::uint64_t>;
 
-WatchCursor::Step advance(WatchCursor& cursor, const Revisions& revisions, std::uint64_t next,
-                          Revision last = {}) {
+struct StepWithBatch : WatchCursor::Step {
+    std::vector<EncodedEvent> batch;
+};
+
+StepWithBatch advance(WatchCursor& cursor, const Revisions& revisions, std::uint64_t next,
+                      Revision last = {}) {
     std::vector<WatchEvent> events;
     for (const std::uint64_t revision : revisions)
         events.push_back({.kv = {.key = "k", .mod_revision = Revision{revision}}});
-    return cursor.advance(encode_events(events), Revision{next}, last);
+    std::vector<EncodedEvent> batch = encode_events(events);
+    return {cursor.advance(batch, Revision{next}, last), std::move(batch)};
 }
 
 std::vector<Revisions> sent_revisions(const WatchCursor::Step& step) {
     std::vector<Revisions> replies;
     for (const WatchCursor::Reply& reply : step.replies) {
         pb::WatchReply decoded;
-        EXPECT_TRUE(decoded.ParseFromString(reply.events));
+        EXPECT_TRUE(decoded.ParseFromString(reply.concatenated()));
         replies.emplace_back();
         for (const pb::Event& event : decoded.events())
             replies.back().push_back(event.kv().mod_revision());

@@ -6,6 +6,7 @@
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/io/coded_stream.h>
 
+#include "base/check.h"
 #include "etcd/http/framing.h"
 #include "etcd/services/translation.h"
 #include "wire/big_endian.h"
@@ -28,6 +29,35 @@ std::string field_head(int field, std::size_t size) {
     constexpr int length_delimited = 2;
     std::array<std::uint8_t, 11> bytes{static_cast<std::uint8_t>(field << 3 | length_delimited)};
     return {bytes.data(), CodedOutputStream::WriteVarint64ToArray(size, bytes.data() + 1)};
+}
+
+void append_number_field(std::string& out, int field, std::uint64_t number) {
+    if (number == 0) return;
+    std::array<std::uint8_t, 11> bytes{static_cast<std::uint8_t>(field << 3)};
+    const std::uint8_t* end = CodedOutputStream::WriteVarint64ToArray(number, bytes.data() + 1);
+    out.append(reinterpret_cast<const char*>(bytes.data()), static_cast<std::size_t>(end - bytes.data()));
+}
+
+void append_string_field(std::string& out, int field, std::string_view content) {
+    if (!content.empty()) out.append(field_head(field, content.size())).append(content);
+}
+
+std::size_t record_bytes(const KeyValue& record, std::size_t value_bytes) {
+    return string_field_bytes(record.key.size()) + string_field_bytes(value_bytes) +
+           number_field_bytes(record.create_revision.value) + number_field_bytes(record.mod_revision.value) +
+           number_field_bytes(record.version) + number_field_bytes(record.lease.value);
+}
+
+// A message of libprotobuf would cost a copy of the value, and several allocations.
+void append_record(std::string& out, int field, const KeyValue& record) {
+    using Fields = pb::KeyValue;
+    out += field_head(field, record_bytes(record, record.value.size()));
+    append_string_field(out, Fields::kKeyFieldNumber, record.key);
+    append_number_field(out, Fields::kCreateRevisionFieldNumber, record.create_revision.value);
+    append_number_field(out, Fields::kModRevisionFieldNumber, record.mod_revision.value);
+    append_number_field(out, Fields::kVersionFieldNumber, record.version);
+    append_string_field(out, Fields::kValueFieldNumber, record.value);
+    append_number_field(out, Fields::kLeaseFieldNumber, record.lease.value);
 }
 
 void append(Layout& layout, std::string_view text) {
@@ -112,10 +142,7 @@ Layout lay_out(const Message& reply, std::span<const Gap> gaps, bool is_grpc) {
 }
 
 std::size_t grpc_bytes_of(const KeyValue& record, std::size_t value_bytes) {
-    return string_field_bytes(string_field_bytes(record.key.size()) + string_field_bytes(value_bytes) +
-                              number_field_bytes(record.create_revision.value) +
-                              number_field_bytes(record.mod_revision.value) +
-                              number_field_bytes(record.version) + number_field_bytes(record.lease.value));
+    return string_field_bytes(record_bytes(record, value_bytes));
 }
 
 std::string encode_elements(std::span<KeyValue> records, int field, bool is_grpc) {
@@ -125,10 +152,31 @@ std::string encode_elements(std::span<KeyValue> records, int field, bool is_grpc
     std::string text;
     text.reserve(bytes);
     for (KeyValue& record : records) {
-        const pb::KeyValue message = message_of(record);
-        text += is_grpc ? field_head(field, message.ByteSizeLong()) : ',' + json_of(message);
-        if (is_grpc) message.AppendToString(&text);
+        if (is_grpc) {
+            append_record(text, field, record);
+        } else {
+            text += ',' + json_of(message_of(record));
+        }
     }
+    return text;
+}
+
+std::string encode_event(const WatchEvent& event) {
+    // etcd's deletions have only the key and the revision.
+    const KeyValue deleted =
+        event.is_put ? KeyValue{} : KeyValue{.key = event.kv.key, .mod_revision = event.kv.mod_revision};
+    const KeyValue& record = event.is_put ? event.kv : deleted;
+    const std::uint64_t type = event.is_put ? pb::Event::PUT : pb::Event::DELETE;
+    std::size_t bytes = number_field_bytes(type) + grpc_bytes_of(record, record.value.size());
+    if (event.previous) bytes += grpc_bytes_of(*event.previous, event.previous->value.size());
+
+    std::string text;
+    text.reserve(string_field_bytes(bytes));
+    text += field_head(pb::WatchReply::kEventsFieldNumber, bytes);
+    append_number_field(text, pb::Event::kTypeFieldNumber, type);
+    append_record(text, pb::Event::kKvFieldNumber, record);
+    if (event.previous) append_record(text, pb::Event::kPrevKvFieldNumber, *event.previous);
+    KV_CHECK(text.size() == string_field_bytes(bytes), "an event has another size than it announces");
     return text;
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <kvbus/types.h>
+#include <kvbus/watch.h>
 
 #include "etcd/rpc/codec.h"
 #include "etcd/rpc/errors.h"
@@ -41,5 +42,7 @@ struct Layout {
 [[nodiscard]] std::size_t grpc_bytes_of(const KeyValue& record, std::size_t value_bytes);
 // Encodes the records, which it moves. As JSON each follows a comma, which the caller drops for the first.
 [[nodiscard]] std::string encode_elements(std::span<KeyValue> records, int field, bool is_grpc);
+// Returns the event as an element of a WatchReply in gRPC.
+[[nodiscard]] std::string encode_event(const WatchEvent& event);
 
 }  // namespace kvbus::etcd

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/overloaded.h"
+#include "etcd/replies/layout.h"
 #include "etcd/rpc/codec.h"
 #include "etcd/rpc/errors.h"
 
@@ -233,16 +234,8 @@ pb::TxnReply reply_of(TxnResult& result) {
 std::vector<EncodedEvent> encode_events(const std::vector<WatchEvent>& events) {
     std::vector<EncodedEvent> encoded;
     encoded.reserve(events.size());
-    for (WatchEvent event : events) {
-        const Revision revision = event.kv.mod_revision;
-        if (!event.is_put) event.kv = {.key = std::move(event.kv.key), .mod_revision = revision};
-        pb::WatchReply reply;
-        pb::Event& entry = *reply.add_events();
-        entry.set_type(event.is_put ? pb::Event::PUT : pb::Event::DELETE);
-        *entry.mutable_kv() = message_of(event.kv);
-        if (event.previous) *entry.mutable_prev_kv() = message_of(*event.previous);
-        encoded.push_back({revision, reply.SerializeAsString()});
-    }
+    for (const WatchEvent& event : events)
+        encoded.push_back({event.kv.mod_revision, encode_event(event)});
     return encoded;
 }
 

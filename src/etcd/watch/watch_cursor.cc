@@ -1,6 +1,10 @@
 #include "etcd/watch/watch_cursor.h"
 
 #include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/check.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -24,6 +28,14 @@ WatchCursor::WatchCursor(const pb::WatchCreate& request, Revision next, Revision
       next_(next),
       present_(present) {}
 
+std::string WatchCursor::Reply::concatenated() const {
+    std::string text;
+    text.reserve(bytes);
+    for (const EncodedEvent& event : events)
+        text += event.field;
+    return text;
+}
+
 WatchCursor::Step WatchCursor::advance(std::span<const EncodedEvent> events, Revision batch_next,
                                        Revision last) {
     const auto first_from = [](auto& sorted, Revision revision) {
@@ -36,21 +48,23 @@ WatchCursor::Step WatchCursor::advance(std::span<const EncodedEvent> events, Rev
         large_.is_fragmented = may_fragment_ && (is_json_ || large_.bytes > full_reply_bytes);
         return {};
     }
-    const bool continues_revision = !partial_.empty();
-    if (continues_revision) {
-        partial_.insert(partial_.end(), events.begin(), events.end());
-        events = partial_;
+    Step step{.joined = std::exchange(partial_, {})};
+    if (!step.joined.empty()) {
+        step.joined.insert(step.joined.end(), events.begin(), events.end());
+        events = step.joined;
     }
     const Revision after_last{last.value + 1};
-    Step step{.was_cut = last && first_from(events, after_last) < first_from(events, batch_next)};
+    step.was_cut = last && first_from(events, after_last) < first_from(events, batch_next);
     skip_to(step.was_cut ? after_last : batch_next);
     const auto whole = events.first(static_cast<std::size_t>(first_from(events, next_) - events.begin()));
     for (const EncodedEvent& event : whole)
         add(step.replies, event);
     const auto rest = step.was_cut ? events.last(0) : events.subspan(whole.size());
-    const bool is_large = bytes_of(rest) > partial_bytes_max;
-    if (is_large) measure(rest);
-    partial_ = is_large ? std::vector<EncodedEvent>() : std::vector<EncodedEvent>(rest.begin(), rest.end());
+    if (bytes_of(rest) > partial_bytes_max) {
+        measure(rest);
+    } else {
+        partial_.assign(rest.begin(), rest.end());
+    }
     return step;
 }
 
@@ -74,17 +88,18 @@ void WatchCursor::discard_partial_revision() {
 }
 
 void WatchCursor::add(std::vector<Reply>& replies, const EncodedEvent& event) const {
-    const bool is_full =
-        !replies.empty() && replies.back().events.size() + event.field.size() > full_reply_bytes;
+    const bool is_full = !replies.empty() && replies.back().bytes + event.field.size() > full_reply_bytes;
     const bool is_same_revision = !replies.empty() && replies.back().revision == event.revision;
     if (replies.empty() ||
         (is_same_revision ? is_full && may_fragment_ : is_full || event.revision > present_)) {
         if (is_same_revision) replies.back().is_fragment = true;
-        replies.emplace_back();
+        replies.push_back({.events = {&event, 0U}});
     }
-    replies.back().revision = event.revision;
-    replies.back().events += event.field;
-    ++replies.back().count;
+    Reply& reply = replies.back();
+    KV_CHECK(std::to_address(reply.events.end()) == &event, "the events of a reply are adjacent");
+    reply.revision = event.revision;
+    reply.events = {reply.events.data(), reply.events.size() + 1};
+    reply.bytes += event.field.size();
 }
 
 }  // namespace kvbus::etcd

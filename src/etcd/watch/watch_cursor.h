@@ -27,14 +27,17 @@ class WatchCursor {
     struct Reply {
         Revision revision;  // This is the revision of the last event.
         bool is_fragment = false;
-        std::string events{};  // These are concatenated EncodedEvent fields.
-        std::size_t count = 0;
+        std::span<const EncodedEvent> events{};  // They belong to the batch or to the Step.
+        std::size_t bytes = 0;
+
+        [[nodiscard]] std::string concatenated() const;
     };
     // The replies for a batch that ends before `batch_next`. Its events before next() are skipped. Those
     // after `last`, unless that is none, are left out; the watch must then begin again from next().
     struct Step {
         std::vector<Reply> replies;
         bool was_cut = false;
+        std::vector<EncodedEvent> joined{};  // The events, if their first revision began in an earlier batch.
     };
     [[nodiscard]] Step advance(std::span<const EncodedEvent> events, Revision batch_next, Revision last = {});
 

@@ -102,8 +102,13 @@ class WatchStream final : public Handler {
         auto reply = reply_at<pb::WatchReply>(events.revision);
         reply.set_watch_id(id);
         reply.set_fragment(events.is_fragment);
-        call_.output().send_events(std::move(reply), events.events);
-        call_.gateway().shared.meter.sent_events += events.count;
+        // Most replies have one event, which needs no copy.
+        if (events.events.size() == 1) {
+            call_.output().send_events(std::move(reply), events.events.front().field);
+        } else {
+            call_.output().send_events(std::move(reply), events.concatenated());
+        }
+        call_.gateway().shared.meter.sent_events += events.events.size();
         highest_revision_sent_ = std::max(highest_revision_sent_, events.revision);
     }
 
@@ -313,11 +318,11 @@ class WatchStream final : public Handler {
             return pause(watch, paused_);
         if (!batch.events.empty()) sent_bytes_ = watch.batch_bytes;
         const Revision first = revision_of(watch.request.start_revision());
-        const WatchCursor::Step step =
-            watch.begins_at_compaction && watch.cursor->next() <= first
-                ? watch.cursor->advance(encode_events(without_previous_at(first, batch.events)), batch.next,
-                                        progress_)
-                : watch.cursor->advance(batch.encoded_events(), batch.next, progress_);
+        std::optional<std::vector<EncodedEvent>> own_encoding;
+        if (watch.begins_at_compaction && watch.cursor->next() <= first)
+            own_encoding = encode_events(without_previous_at(first, batch.events));
+        const WatchCursor::Step step = watch.cursor->advance(
+            own_encoding ? *own_encoding : batch.encoded_events(), batch.next, progress_);
         for (const WatchCursor::Reply& reply : step.replies)
             send_events(watch.id, reply);
         if (step.replies.empty()) {

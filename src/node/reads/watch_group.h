@@ -40,6 +40,7 @@ class WatchEvents {
     // Returns all events in one buffer, which is `scratch` if they have to be copied.
     [[nodiscard]] const wire::WatchReplyBuilder& joined(wire::WatchReplyBuilder& scratch) const {
         if (parts_.empty()) return tail_;
+        if (parts_.size() == 1 && tail_.events() == 0) return *parts_.front();
         scratch.clear();
         for (const Shared& part : parts_)
             scratch.add(*part);
