@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(kvbus VERSION 0.32.1 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
+project(kvbus VERSION 0.32.2 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -84,6 +84,9 @@ endif()
 
 # For what waits for nodes and people: it takes a third less time to compile, and under sanitizers half.
 set(quick_to_compile $<IF:$<CONFIG:Release>,-O1,$<$<NOT:$<CONFIG:Demo>>:-O0>>)
+
+# For hot code of many small functions. With its usual budget for a unit, gcc stops inlining them half way.
+set(inlines_small_functions $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:--param=inline-unit-growth=200>)
 
 # kvbus_library(NAME SOURCES... DEPENDS... [SIMULATED]): one static library per folder of src. What a folder may use
 # is what it links, so the direction of dependencies (src/README.md) is kept by the linker.

@@ -16,3 +16,4 @@ kvbus_library(node SIMULATED
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire kvbus_compression kvbus_bolt_writer)
 # kvctl replays an archive with it, and needs nothing else of a node.
 set_source_files_properties(apply.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+target_compile_options(kvbus_node PRIVATE ${inlines_small_functions})

@@ -150,18 +150,16 @@ void Answers::appended(std::size_t bytes) {
     bytes_ += bytes;
     const Body& latest = bodies_[latest_];
     const bool is_due = !latest.route.key().empty() && latest.bytes.size() >= encrypted_body_bytes_full;
-    if (is_due || bytes_ >= gathered_bytes_max) frames_ = flush();
+    if (is_due || bytes_ >= gathered_bytes_max) send_bodies();
 }
 
-std::size_t Answers::flush() {
-    const std::size_t frames = std::exchange(frames_, 0) + bodies_.size();
-    if (bodies_.empty()) return frames;
+void Answers::send_bodies() {
+    frames_ += bodies_.size();
     open_.clear();
     for (Body& body : bodies_)
         port_.send(body.route, std::move(body.bytes));
     bodies_.clear();
     bytes_ = latest_ = 0;
-    return frames;
 }
 
 void Answers::outcome(const Asker& asker, const machine::Outcome& outcome, std::string_view explanation) {

@@ -106,7 +106,11 @@ class Answers {
     [[nodiscard]] std::uint64_t requests_left() const { return requests_left_; }
     [[nodiscard]] std::uint64_t failures() const { return failures_; }  // as EndpointStatus::requests_failed
 
-    std::size_t flush();     // the number of frames that were sent since the last time
+    // Returns the number of frames that were sent since the last time.
+    std::size_t flush() {
+        if (!bodies_.empty()) send_bodies();
+        return std::exchange(frames_, 0);
+    }
     struct ForwardedReply {  // fits a frame
         NodeId to;
         wire::ForwardReply body;
@@ -123,6 +127,7 @@ class Answers {
     void send_error(const Asker& asker, Code code, std::string_view message, Revision first_revision);
     void add_forwarded(const Asker& asker, wire::ForwardedOutcome outcome);
     // Of the answer that was appended last, about. No reply that was opened before is valid any more.
+    void send_bodies();
     void appended(std::size_t bytes);
 
     Replies& port_;

@@ -182,12 +182,14 @@ void Node::State::send_replies() {
 // Messages leave before the write is queued, so that followers write in parallel with us (thesis 10.2.1).
 void Node::State::carry_out_ready(Instant now) {
     witnesses.update_brief();
-    raft::Ready ready = replica.core.take();
+    raft::Ready ready = replica.core.take(std::move(spare_envelopes));
     const Members& members = membership.members();
     for (auto& envelope : ready.send) {
         if (!carries_log(envelope.message) || members.may_read(envelope.to, replica.machine.level()))
             peers.send(envelope.to, std::move(envelope.message));
     }
+    ready.send.clear();
+    spare_envelopes = std::move(ready.send);
     if (ready.write) {
         counters.log_entries += ready.write->append.size();
         for (const raft::Entry& entry : ready.write->append)

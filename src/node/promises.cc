@@ -28,6 +28,7 @@ Promises::Settled Promises::persisted(raft::WriteId through) {
         auto& done = waiting_.front();
         if (mutated(Mutant::promises_sent_out_of_order)) std::swap(done.then_send, waiting_.back().then_send);
         settled.through = done.id;
+        if (settled.send.empty()) std::swap(settled.send, done.then_send);  // Spares an allocation.
         settled.send.insert(settled.send.end(), std::make_move_iterator(done.then_send.begin()),
                             std::make_move_iterator(done.then_send.end()));
         waiting_.pop_front();

@@ -25,3 +25,4 @@ kvbus_library(raft SIMULATED
     validate.cc
     witness.cc
   DEPENDS kvbus_base)
+target_compile_options(kvbus_raft PRIVATE ${inlines_small_functions})

@@ -58,6 +58,7 @@ void lead(State& state) {
 }
 
 std::vector<Entry> take_committed(State& state) {
+    if (state.applied == state.commit) return {};
     std::vector<Entry> entries = state.log.range(state.applied + 1, state.commit);
     state.applied = state.commit;
     state.memberships.applied_through(state.applied);
@@ -287,18 +288,18 @@ void Core::suspend_pacing(Instant now, NodeId follower) {
     raft::suspend_pacing(*state_, follower);
 }
 
-Ready Core::take() {
+Ready Core::take(std::vector<Envelope> spare) {
+    KV_CHECK(spare.empty());
     State& state = *state_;
     if (state.leadership) lead(state);
-    Ready ready;
-    ready.send = std::exchange(state.send, {});
-    ready.write = take_write(state);
-    ready.apply = take_committed(state);
-    ready.reads = std::exchange(state.grants, {});
-    ready.fetch = std::exchange(state.fetches_to_send, {});
-    ready.offer = take_offer(state);
-    ready.role = take_role(state);
-    ready.has_new_members = std::exchange(state.has_new_members, false);
+    Ready ready{.send = std::exchange(state.send, std::move(spare)),
+                .write = take_write(state),
+                .apply = take_committed(state),
+                .reads = std::exchange(state.grants, {}),
+                .fetch = std::exchange(state.fetches_to_send, {}),
+                .offer = take_offer(state),
+                .role = take_role(state),
+                .has_new_members = std::exchange(state.has_new_members, false)};
     state.log.shrink(state.applied, state.log_window_bytes);
     return ready;
 }

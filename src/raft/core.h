@@ -200,7 +200,8 @@ class Core {
     [[nodiscard]] bool stands_in_without_use() const;
     [[nodiscard]] RecordState record_state() const;  // `stored` unless this node leads
 
-    [[nodiscard]] Ready take();
+    // The memory of `spare`, which is empty, serves for the next Ready::send.
+    [[nodiscard]] Ready take(std::vector<Envelope> spare = {});
 
     [[nodiscard]] Status status() const;
     // Of the log's entries after `index`; nothing when they are not all in memory.

@@ -173,7 +173,9 @@ struct Core::State {
     [[nodiscard]] const Membership& membership() const { return memberships.latest(); }
     // Whether it needs nobody else for a quorum.
     [[nodiscard]] bool is_alone() const {
-        return membership().voters == std::vector{config.self} && membership().outgoing.empty();
+        const Membership& members = membership();
+        return members.voters.size() == 1 && members.voters.front() == config.self &&
+               members.outgoing.empty();
     }
 
     template <class Body>

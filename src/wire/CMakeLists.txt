@@ -4,5 +4,4 @@ kvbus_library(wire SIMULATED
           batch.cc client_replies.cc client_requests.cc image_reader.cc image_writer.cc owned_command.cc peer_frames.cc
           pack.cc unpacker.cc archive.cc history/block.cc portable_manifest.cc addresses/etcd_url.cc addresses/peer_address.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine)
-# The schemas are many small templates. With its usual budget for a unit, gcc stops inlining them half way.
-target_compile_options(kvbus_wire PRIVATE $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:--param=inline-unit-growth=200>)
+target_compile_options(kvbus_wire PRIVATE ${inlines_small_functions})

@@ -326,6 +326,7 @@ void Watches::refuse_all(const Error& error, Answers& answers) {
 }
 
 Instant Watches::deadline() const {
+    if (size_ == 0 && holds_.empty() && groups_to_check_ == 0) return never;
     const bool has_work = !arrivals_.empty() || caught_up_.bytes() > 0 || !outbox_.groups.empty() ||
                           recent_.has_work() || distant_.has_work() || groups_to_check_ > 0;
     return has_work ? at_once : std::min(caught_up_.deadline(), holds_.empty() ? never : next_hold_check_);

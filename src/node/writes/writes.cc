@@ -1,6 +1,7 @@
 #include "node/writes/writes.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 
 #include "base/check.h"
@@ -381,7 +382,7 @@ std::size_t Writes::apply(Instant now, const raft::Entry& entry) {
         for (const PendingWrite& repeat : proposals_.take_repeats(command))
             answer_applied(repeat, command, outcome);
     };
-    const auto result = apply_entry(machine, entry, on_outcome);
+    const auto result = apply_entry(machine, entry, std::cref(on_outcome));
     KV_CHECK(result.ok(), result.error().message);
     KV_CHECK(commands >= writes.size(), "one outcome per pending write");
     reads_.notify();  // Even an entry without commands may expire keys.
