@@ -80,5 +80,35 @@ TEST_F(WriteBatcherTest, TheLastClientOfABurstWaitsOnce) {
     EXPECT_TRUE(proposes(1));
 }
 
+// Each client sends its next write when it has its answer. Other writers raise the peak again and again.
+TEST_F(WriteBatcherTest, BusyClientsWaitOnceForEachBurstOfOthers) {
+    commits_take(1ms);
+    for (const std::size_t clients : {1, 2, 4, 8}) {
+        int waits = 0;
+        for (int round = 0; round < 200; ++round) {
+            ASSERT_TRUE(round % 50 != 0 || proposes(3 * clients));
+            now_ += 1ms;
+            if (proposes(clients)) continue;
+            ++waits;
+            now_ = batcher_.deadline();
+            ASSERT_TRUE(proposes(clients));
+        }
+        EXPECT_EQ(waits, 4) << clients;
+    }
+}
+
+TEST_F(WriteBatcherTest, ASteadyRateKeepsItsPeak) {
+    commits_take(1ms);
+    ASSERT_TRUE(proposes(8));
+    for (int round = 0; round < 10; ++round) {
+        for (std::size_t waiting = 1; waiting <= 2; ++waiting) {
+            now_ += 2ms;
+            ASSERT_FALSE(proposes(waiting));
+        }
+        now_ = batcher_.deadline();
+        ASSERT_TRUE(proposes(2));
+    }
+}
+
 }  // namespace
 }  // namespace kvbus::node
