@@ -215,10 +215,17 @@ class CompareTables(unittest.TestCase):
         self.assertLessEqual({figure.row for figure in headline.FIGURES}, {*runner.ROWS, *runner.SLOW_DISK_ROWS})
 
     def test_the_search_for_the_capacity_ends_just_below_it(self):
+        def found_below(limit):
+            search = capacity.Search()
+            while not search.is_complete():
+                factor = search.next_factor()
+                search.note(factor, has_passed=factor <= limit)
+            return search.passed
+
         for limit in (0.3, 1.9, 2, 7.3, 100):
-            found = capacity.highest_passing(lambda factor: factor <= limit)
+            found = found_below(limit)
             self.assertTrue(limit / capacity.RESOLUTION <= found <= limit, (limit, found))
-        self.assertEqual(capacity.highest_passing(lambda factor: False), 0)
+        self.assertEqual(found_below(0), 0)
 
     def test_a_busy_host_is_named(self):
         before = [100] * 8

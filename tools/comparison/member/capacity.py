@@ -5,7 +5,6 @@ import re
 import subprocess
 import sys
 import time
-from collections.abc import Callable
 from contextlib import ExitStack
 
 from clusters import Failure, Run
@@ -23,16 +22,25 @@ FIRST_FACTOR, GROWTH, RESOLUTION, FACTOR_MIN = 2.0, 1.5, 1.06, 0.2
 PAUSE_SECONDS = 2
 
 
-def highest_passing(passes: Callable[[float], bool]) -> float:
-    """Returns a factor that has passed, within RESOLUTION of one that has failed; or 0."""
-    passed, failed, factor = 0.0, math.inf, FIRST_FACTOR
-    while failed > max(passed * RESOLUTION, FACTOR_MIN):
-        if passes(factor):
-            passed = factor
+class Search:
+    """Finds a factor that has passed, within RESOLUTION of one that has failed; or 0."""
+
+    def __init__(self) -> None:
+        self.passed, self.failed = 0.0, math.inf
+
+    def is_complete(self) -> bool:
+        return self.failed <= max(self.passed * RESOLUTION, FACTOR_MIN)
+
+    def note(self, factor: float, has_passed: bool) -> None:
+        if has_passed:
+            self.passed = factor
         else:
-            failed = factor
-        factor = passed * GROWTH if failed == math.inf else math.sqrt(passed * failed) if passed else failed / GROWTH
-    return passed
+            self.failed = factor
+
+    def next_factor(self) -> float:
+        if self.failed == math.inf:
+            return self.passed * GROWTH if self.passed else FIRST_FACTOR
+        return math.sqrt(self.passed * self.failed) if self.passed else self.failed / GROWTH
 
 
 def load_objects(side: Members) -> None:
@@ -56,24 +64,39 @@ def try_rate(side: Members, generator: subprocess.Popen[bytes], factor: float, s
     return run | {name: 100 * (sum(map(meters.cpu_seconds, pids)) - before[name]) / run["seconds"] for name, pids in processes.items()}
 
 
-def capacity(side: Members, seconds: float) -> Run:
-    """`seconds` is the time of each rate."""
-    load_objects(side)
-    runs: dict[float, Run] = {}
-    command = [str(BUILD / "bin/kubeload"), *MIX.flags.split(), f"--connections={MIX.connections}", f"--ports={ports_from_leader(side)}", f"--tls={side.has_tls}"]
+class Trials:
+    """The search on one cluster."""
+
+    def __init__(self, side: Members, cleanup: ExitStack) -> None:
+        load_objects(side)
+        command = [str(BUILD / "bin/kubeload"), *MIX.flags.split(), f"--connections={MIX.connections}", f"--ports={ports_from_leader(side)}", f"--tls={side.has_tls}"]
+        self.generator = cleanup.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
+        cleanup.callback(self.generator.kill)
+        self.side, self.search = side, Search()
+        self.best: Run = {}
+
+    def try_next(self, seconds: float) -> None:
+        factor = self.search.next_factor()
+        run = try_rate(self.side, self.generator, factor, seconds)
+        print(f"      {self.side.name:10} {factor * MIX_NODES:7,.0f} nodes: p99 {run['p99_us'] / 1000:.0f} ms, of events {run['event_p99_us'] / 1000:.0f} ms, "
+              f"{run['errors']} errors, {run['members']:.0f} % + {run['generator']:.0f} % of a core", file=sys.stderr)
+        has_passed = not run["errors"] and max(run["p99_us"], run["event_p99_us"]) < P99_MAX_US
+        self.search.note(factor, has_passed)
+        if has_passed:
+            self.best = run
+
+    def figures(self) -> Run:
+        if not (best := self.best):
+            return {"nodes": 0}
+        return {"nodes": self.search.passed * MIX_NODES, "calls per second": best["calls"] / best["seconds"], "p99, ms": best["p99_us"] / 1000,
+                "p99 of a watch event, ms": best["event_p99_us"] / 1000, "CPU, % of a core": best["members"], "generator's CPU, % of a core": best["generator"]}
+
+
+def capacity(sides: list[Members], seconds: float) -> list[Run]:
+    """`seconds` is the time of each rate. Several sides take turns, since the speed of a shared host drifts by more than two builds differ."""
     with ExitStack() as cleanup:
-        generator = cleanup.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
-        cleanup.callback(generator.kill)
-
-        def passes(factor: float) -> bool:
-            run = runs[factor] = try_rate(side, generator, factor, seconds)
-            print(f"      {side.name:10} {factor * MIX_NODES:7,.0f} nodes: p99 {run['p99_us'] / 1000:.0f} ms, of events {run['event_p99_us'] / 1000:.0f} ms, "
-                  f"{run['errors']} errors, {run['members']:.0f} % + {run['generator']:.0f} % of a core", file=sys.stderr)
-            return not run["errors"] and max(run["p99_us"], run["event_p99_us"]) < P99_MAX_US
-
-        factor = highest_passing(passes)
-    if not factor:
-        return {"nodes": 0}
-    best = runs[factor]
-    return {"nodes": factor * MIX_NODES, "calls per second": best["calls"] / best["seconds"], "p99, ms": best["p99_us"] / 1000,
-            "p99 of a watch event, ms": best["event_p99_us"] / 1000, "CPU, % of a core": best["members"], "generator's CPU, % of a core": best["generator"]}
+        searches = [Trials(side, cleanup) for side in sides]
+        while unfinished := [each for each in searches if not each.search.is_complete()]:
+            for each in unfinished:
+                each.try_next(seconds)
+    return [each.figures() for each in searches]

@@ -36,9 +36,9 @@ class Row(NamedTuple):
         return [self.load(side, seconds) for side in group]
 
 
-class ClosedLoopRow(NamedTuple):
-    workload: str
-    clients: int
+class PairedRow(NamedTuple):
+    """Two builds of kvbus run at the same time, and get the load in turns."""
+    run: Callable[[list[Members], float], list[Run]]
     seconds: float
     has_tls: bool = False
 
@@ -46,24 +46,21 @@ class ClosedLoopRow(NamedTuple):
         """etcd runs alone, since its work in the background would slow the turns of another program."""
         return [list(group) for _, group in groupby(sides, key=lambda side: side.program.name)]
 
-    def run(self, group: list[Members], seconds: float) -> list[Run]:
-        return closed_loop(self.workload, self.clients, group, seconds)
-
 
 SMALL_KUBERNETES = "--kinds=leases:100:470:20:3,pods:3000:10000:10:3,events:1000:700:10:0 --idle-watches=162 --gets=0.13"
 LEASE_FLOOD = "--kinds=" + ",".join(f"leases{number}:1000:470:1000000:3" for number in range(10))
 
 # kvbus takes a snapshot after 112 MiB of log. The rows that write over 1 MB a second last that long; the others would need many minutes.
-ROWS: dict[str, Row | ClosedLoopRow] = {
+ROWS: dict[str, Row | PairedRow] = {
     "idle": Row(partial(steady, "", 3), 10, has_tls=True),
     "Kubernetes, 100 nodes": Row(partial(steady, SMALL_KUBERNETES, 30), 20, has_tls=True),
     "Kubernetes, 5,000 nodes": Row(partial(steady, WORKLOADS["Kubernetes, 5,000 nodes"].flags, 30), 90, has_tls=True),
-    "capacity for Kubernetes": Row(capacity, 10, has_tls=True),
+    "capacity for Kubernetes": PairedRow(capacity, 10, has_tls=True),
     "Lease flood, 200 writers, up to 200,000 writes": Row(partial(steady, LEASE_FLOOD, 30, writes=200_000), 90, has_tls=True),
-    "put, 1 client": ClosedLoopRow("put", 1, 5),
-    "put, 1,000 clients": ClosedLoopRow("put", 1000, 20),
-    "get, 1 client": ClosedLoopRow("get", 1, 5),
-    "get, 1,000 clients": ClosedLoopRow("get", 1000, 5),
+    "put, 1 client": PairedRow(partial(closed_loop, "put", 1), 5),
+    "put, 1,000 clients": PairedRow(partial(closed_loop, "put", 1000), 20),
+    "get, 1 client": PairedRow(partial(closed_loop, "get", 1), 5),
+    "get, 1,000 clients": PairedRow(partial(closed_loop, "get", 1000), 5),
     "silent leader": Row(partial(failover, SIGSTOP), 8),
     "killed leader": Row(partial(failover, SIGKILL), 8),
 }
@@ -76,7 +73,7 @@ SLOW_DISK_ROWS = {
 TOTALS = ("new terms", "failed calls", FAILOVERS)  # A median would hide what happened in only one round.
 
 
-def measure(group: list[Members], row: Row | ClosedLoopRow, flags: Namespace) -> list[Run]:
+def measure(group: list[Members], row: Row | PairedRow, flags: Namespace) -> list[Run]:
     with ExitStack() as cleanup:
         for side in group:
             side.has_tls = row.has_tls
