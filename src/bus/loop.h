@@ -80,7 +80,7 @@ class Loop {
     [[nodiscard]] const std::shared_ptr<LocalListener>& local_listener() const;
     void limit_queues(std::uint64_t bytes);  // changes BusOptions::queue_bytes_max for clients
     void flush();                            // sends what would otherwise wait for the end of this turn
-    // Tells the clients in this process. If it is called at all, then in each turn, after the last change.
+    // Gives the node's revision to the clients in this process. Once called, call it after each change.
     void publish(Revision revision);
     void change_over();  // to PeerSockets::dealer_router, after this turn; may be repeated
 

@@ -129,7 +129,7 @@ class Session {
     // The next frame for a connected endpoint that can take one; empty when there is nothing to send. Counts
     // as sent. Valid until the next call of the session.
     [[nodiscard]] std::string_view next_frame(Instant now, EndpointId endpoint);
-    // No request in that frame has an answer before the node reaches this revision. None: some may have.
+    // The lowest awaited_revision() of the requests in that frame; 0 if any request has work for the node.
     [[nodiscard]] Revision revision_awaited_by_frame() const { return frame_awaits_; }
     // The spare vector's memory is used again.
     [[nodiscard]] std::vector<Completion> take_completions(std::vector<Completion> spare = {});

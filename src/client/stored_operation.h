@@ -28,7 +28,7 @@ class StoredOperation : private wire::EncodedRequest {
     [[nodiscard]] bool is_watch() const { return type() == wire::RequestType::watch; }
     [[nodiscard]] bool may_be_held() const { return may_be_held_; }
     [[nodiscard]] bool resumes_watch() const { return resumes_watch_; }
-    // A node has no answer before it reaches this revision. None: it may answer at once.
+    // For a watch in progress, the first revision that can bring it an event; otherwise 0.
     [[nodiscard]] Revision awaited_revision() const { return awaited_revision_; }
     // Whether any node serves it from its own state. A watch from now on is not such a read: a node that lags
     // would begin it with writes that were acknowledged before.

@@ -126,9 +126,9 @@ class Answers {
     std::string& open(const Route& route);  // to append one reply; valid until the next call
     void send_error(const Asker& asker, Code code, std::string_view message, Revision first_revision);
     void add_forwarded(const Asker& asker, wire::ForwardedOutcome outcome);
-    // Of the answer that was appended last, about. No reply that was opened before is valid any more.
+    // After either of these two, no reply that was opened before is valid any more.
     void send_bodies();
-    void appended(std::size_t bytes);
+    void appended(std::size_t bytes);  // about the size of the last answer
 
     Replies& port_;
     std::uint64_t requests_left_;  // that may still be admitted

@@ -154,7 +154,7 @@ struct Node::State {
     RefusalLog client_refusals{"member " + config.name + " refuses a client's request"};
     RefusalLog peer_refusals{"member " + config.name + " drops a frame at its peer port"};
     LongWork long_work;
-    std::vector<raft::Envelope> spare_envelopes;  // Empty; see raft::Core::take().
+    std::vector<raft::Envelope> spare_envelopes;  // Memory for the core's next outgoing messages.
     // Durable, but not told to the core while the snapshot queue is long.
     std::optional<raft::WriteId> withheld;
     Instant next_expiry = never;

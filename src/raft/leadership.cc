@@ -12,8 +12,8 @@
 namespace kvbus::raft {
 namespace {
 
-// Only the reply to a heartbeat reports a follower's free disk space. These two bound the age of that report,
-// and the space that the log has taken since.
+// Only the reply to a heartbeat reports a follower's free disk space. So Appends stop postponing heartbeats
+// once that report is old, or once the log has grown enough to outdate it.
 constexpr int heartbeats_replaced_max = 4;
 constexpr std::uint64_t bytes_between_heartbeats_max = 256 << 10;
 

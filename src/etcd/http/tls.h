@@ -66,9 +66,9 @@ class TlsStream {
     [[nodiscard]] Transfer read(std::span<char> buffer);
     [[nodiscard]] Transfer write(std::string_view bytes);  // The caller must retry the unwritten bytes.
 
-    // Saves an allocation for each record, and takes this much for as long as the stream lasts.
+    // Size of OpenSSL's two buffers, which it otherwise allocates anew for each record.
     static constexpr std::size_t buffer_bytes = 34 << 10;
-    void keep_buffers();
+    void keep_buffers();  // for as long as the stream lasts
 
     // These return the names in the other side's verified certificate, or nothing without one.
     [[nodiscard]] std::string common_name() const;

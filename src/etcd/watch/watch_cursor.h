@@ -27,7 +27,7 @@ class WatchCursor {
     struct Reply {
         Revision revision;  // This is the revision of the last event.
         bool is_fragment = false;
-        std::span<const EncodedEvent> events{};  // They belong to the batch or to the Step.
+        std::span<const EncodedEvent> events{};  // Valid while both the batch and the Step exist.
         std::size_t bytes = 0;
 
         [[nodiscard]] std::string concatenated() const;
