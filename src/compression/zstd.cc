@@ -12,6 +12,9 @@ namespace {
 constexpr int compression_level = 1;
 // Level 1 alone looks back only 512 KiB. A whole input is in memory anyway, so a larger window costs nothing.
 constexpr int window_log = 23;
+// With level 1's own table of 64 KiB, an object's siblings are forgotten before it comes. One of 256 KiB
+// finds longer matches, which is both faster and smaller.
+constexpr int hash_log = 16;
 constexpr std::size_t sample_count = 4;
 constexpr std::size_t sample_bytes = 8 << 10;
 
@@ -23,8 +26,9 @@ bool saves_a_quarter(std::size_t compressed_bytes, std::size_t plain_bytes) {
 
 Compressor::Compressor() : context_(ZSTD_createCCtx()) {
     KV_CHECK(context_ != nullptr, "there is no memory for compression");
-    for (const auto& [parameter, value] :
-         {std::pair(ZSTD_c_compressionLevel, compression_level), {ZSTD_c_windowLog, window_log}})
+    for (const auto& [parameter, value] : {std::pair(ZSTD_c_compressionLevel, compression_level),
+                                           {ZSTD_c_windowLog, window_log},
+                                           {ZSTD_c_hashLog, hash_log}})
         KV_CHECK(ZSTD_isError(ZSTD_CCtx_setParameter(context_, parameter, value)) == 0,
                  "libzstd lacks a parameter");
 }
