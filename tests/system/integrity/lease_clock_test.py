@@ -12,6 +12,13 @@ class LeaseClock(MemberCase):
     def has_key(self, name):
         return "kvs" in self.call("kv/range", {"key": b64("k")}, node=name)
 
+    def bootstrap_with_slowable_disks(self):
+        """A new member converts its log once, in about ten syncs, and may be ready before that. Its first write may still precede the conversion."""
+        self.env |= {"LD_PRELOAD": str(SLOW_DISK), "KVBUS_TEST_SYNC_DELAY": "delay"}
+        self.bootstrap(NAMES)
+        for _ in range(2):
+            self.put("converted", "", node="m1")
+
     def test_a_lease_outlasts_a_cut_that_is_longer_than_its_ttl(self):
         self.bootstrap(NAMES, "--heartbeat-interval=100", "--election-timeout=5000")
         leader, follower, _ = sorted(NAMES, key=lambda name: -self.metric(name, "etcd_server_is_leader"))
@@ -27,8 +34,7 @@ class LeaseClock(MemberCase):
         self.assertTrue(self.has_key(follower))
 
     def test_an_abandoned_lease_ends_in_time_on_slow_disks(self):
-        self.env |= {"LD_PRELOAD": str(SLOW_DISK), "KVBUS_TEST_SYNC_DELAY": "delay"}
-        self.bootstrap(NAMES)
+        self.bootstrap_with_slowable_disks()
         (self.dir / "delay").write_text("700")
         began, puts = time.monotonic(), []
         lease = self.call("lease/grant", {"TTL": 5}, node="m1")["ID"]
@@ -40,8 +46,7 @@ class LeaseClock(MemberCase):
             self.assertLess(time.monotonic() - began, 10)
 
     def test_a_lease_outlasts_a_stall_of_all_disks(self):
-        self.env |= {"LD_PRELOAD": str(SLOW_DISK), "KVBUS_TEST_SYNC_DELAY": "delay"}
-        self.bootstrap(NAMES)
+        self.bootstrap_with_slowable_disks()
         client = self.client("m1")
         (self.dir / "delay").write_text("3000")
         lease = int(client.LeaseGrant(TTL=2)["ID"])
