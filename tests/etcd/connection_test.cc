@@ -5,6 +5,7 @@
 #include <array>
 
 #include <gtest/gtest.h>
+#include <malloc.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -76,6 +77,24 @@ TEST(SharedOutputBuffer, DoesNotKeepTheMemoryOfALargeResponse) {
     PageReader reader(10, 'x');
     reader.serve(spare);
     EXPECT_LE(spare.capacity(), 512U << 10);
+}
+
+TEST(SharedOutputBuffer, IsUsedAgainForTheNextResponse) {
+    std::string spare;
+    spare.reserve(100'000);
+    PageReader reader(10, 'x');
+    reader.serve(spare);
+    EXPECT_GE(spare.capacity(), 100'000U);
+}
+
+TEST(SharedOutputBuffer, AnIdleConnectionDoesNotKeepALargeOneEither) {
+    const auto allocated = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
+    const std::size_t before = allocated();
+    std::string spare;
+    spare.reserve(4 << 20);
+    PageReader reader(10, 'x');
+    reader.serve(spare);
+    EXPECT_LT(allocated(), before + (1 << 20));
 }
 
 // Each test begins when the server has written its last response.

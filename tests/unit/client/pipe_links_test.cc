@@ -8,7 +8,8 @@ namespace {
 // The node is at revision 10.
 class PipeWakeUps : public SessionTest {
   protected:
-    PipeWakeUps() {
+    explicit PipeWakeUps(std::string_view token = {}) {
+        options.token = token;
         options.endpoints = {url(1)};
         start();
         pipe_->accept();
@@ -80,6 +81,29 @@ TEST_F(PipeWakeUps, ANewWatchAndAProbeOfProgressWakeTheNode) {
     EXPECT_TRUE(wakes_node());
 }
 
+TEST_F(PipeWakeUps, ACancellationWakesTheNode) {
+    std::stop_source stop;
+    StoredOperation write;
+    ASSERT_TRUE(write.store(machine::without_session(machine::Put{"k", "v"})).ok());
+    write.stop = stop.get_token();
+    session->submit_stored(now, ++tokens, write, now + 5s);
+    ASSERT_TRUE(wakes_node());
+    stop.request_stop();
+    session->note_cancellation();
+    advance(0s);
+    continue_watch(11);
+    EXPECT_TRUE(wakes_node());
+}
+
+TEST_F(PipeWakeUps, ACallInTheBufferOfAnEarlierWatchWakesTheNode) {
+    StoredOperation buffer;
+    ASSERT_TRUE(buffer.store(wire::WatchRequest{.key = "k", .from = Revision{11}, .resumes = true}).ok());
+    buffer.clear();
+    ASSERT_TRUE(buffer.store(wire::RangeRequest{{.key = "k"}}).ok());
+    session->submit_stored(now, ++tokens, buffer, now + 5s);
+    EXPECT_TRUE(wakes_node());
+}
+
 TEST_F(PipeWakeUps, ManyWatchesDoNotPileUp) {
     const std::string key(1000, 'k');
     for (int watch = 0; watch < 17; ++watch)
@@ -92,6 +116,17 @@ TEST_F(PipeWakeUps, AServerThatPublishesNoRevisionIsAlwaysWoken) {
     pipe_->publish({});
     continue_watch(11);
     EXPECT_TRUE(wakes_node());
+}
+
+class PipeWakeUpsWithAToken : public PipeWakeUps {
+  protected:
+    PipeWakeUpsWithAToken() : PipeWakeUps("token") {}
+};
+
+TEST_F(PipeWakeUpsWithAToken, TheTokenBeforeAWatchIsNoWorkForTheNode) {
+    continue_watch(11);
+    EXPECT_FALSE(wakes_node());
+    EXPECT_FALSE(pipe_->requests.empty());
 }
 
 }  // namespace

@@ -39,6 +39,13 @@ TEST_F(WriteBatcherTest, ABatchGoesWithThreeQuartersOfThePeak) {
     EXPECT_EQ(batcher_.deadline(), never);
 }
 
+TEST_F(WriteBatcherTest, ThreeQuartersAreRoundedUp) {
+    commits_take(1ms);
+    ASSERT_TRUE(proposes(5));
+    EXPECT_FALSE(proposes(3));
+    EXPECT_TRUE(proposes(4));
+}
+
 TEST_F(WriteBatcherTest, WritesInFlightCountForThePeak) {
     commits_take(1ms);
     ASSERT_TRUE(proposes(2));
@@ -108,6 +115,43 @@ TEST_F(WriteBatcherTest, ASteadyRateKeepsItsPeak) {
         now_ = batcher_.deadline();
         ASSERT_TRUE(proposes(2));
     }
+}
+
+// Each test begins shortly before the wait after a batch of eight ends.
+class LateWrites : public WriteBatcherTest {
+  protected:
+    void SetUp() override {
+        commits_take(1ms);
+        ASSERT_TRUE(proposes(8));
+        now_ += 5ms;
+    }
+    void wait_and_propose(std::size_t waiting, std::size_t in_flight = 0) {
+        ASSERT_FALSE(proposes(waiting, in_flight));
+        now_ = batcher_.deadline();
+        ASSERT_TRUE(proposes(waiting, in_flight));
+    }
+    bool keeps_peak() { return !proposes(1); }
+};
+
+TEST_F(LateWrites, OneThatHasWaitedAloneEndsTheBurst) {
+    wait_and_propose(1);
+    EXPECT_FALSE(keeps_peak());
+}
+
+TEST_F(LateWrites, OneBesideWritesInFlightIsNotAlone) {
+    wait_and_propose(1, 2);
+    EXPECT_TRUE(keeps_peak());
+}
+
+TEST_F(LateWrites, CountAsArrivalsAlthoughThePreviousBatchWasLarger) {
+    wait_and_propose(2);
+    EXPECT_TRUE(keeps_peak());
+}
+
+TEST_F(LateWrites, OneThatNeedNotWaitDoesNotEndTheBurst) {
+    now_ += 2ms;
+    ASSERT_TRUE(proposes(1));
+    EXPECT_TRUE(keeps_peak());
 }
 
 }  // namespace

@@ -48,9 +48,38 @@ TEST_F(AppendsAsHeartbeats, TheIntervalDoesNotBeginWithTheAcknowledgement) {
     EXPECT_EQ(node.deadline(), round_began + pause + heartbeat);
 }
 
+// One follower misses an Append, refuses the next, and gets both again.
+TEST_F(AppendsAsHeartbeats, TheFollowerWithTheOldestAppendDecides) {
+    ASSERT_EQ(delay_by_write({}), Duration{});
+    write({});
+    node.pass(heartbeat / 5);
+    const Index last = node.status().last;
+    node.receive(three, node.term(), AppendReply{.accepted = false, .match = last - 1});
+    ASSERT_FALSE(node.entries_sent(three).empty());
+    node.acknowledge(two, last.value);
+    node.acknowledge(three, last.value);
+    EXPECT_EQ(node.deadline(), round_began + pause + heartbeat);
+}
+
+TEST_F(AppendsAsHeartbeats, AnAppendFromBeforeTheLastRoundDoesNotHastenTheNext) {
+    write({two});
+    next_round();
+    node.acknowledge(three, node.status().last.value);
+    EXPECT_EQ(node.deadline(), round_began + heartbeat);
+}
+
+TEST_F(AppendsAsHeartbeats, AnAppendOnALostConnectionPostponesNothing) {
+    ASSERT_EQ(delay_by_write({}), Duration{});
+    node.lose(three);
+    node.acknowledge(two, node.status().last.value);
+    EXPECT_EQ(node.deadline(), round_began + heartbeat);
+}
+
 TEST_F(AppendsAsHeartbeats, EveryFifthHeartbeatStillAsksForTheFreeSpace) {
-    while (node.now() + pause < round_began + 5 * heartbeat)
-        ASSERT_GT(delay_by_write({two, three}), Duration{});
+    while (node.now() + pause < round_began + 5 * heartbeat) {
+        const Duration delay = delay_by_write({two, three});
+        ASSERT_EQ(delay, std::min<Duration>(node.now() - round_began, 4 * heartbeat));
+    }
     EXPECT_EQ(node.deadline(), round_began + 5 * heartbeat);
     next_round();
     EXPECT_EQ(delay_by_write({two, three}), pause);
