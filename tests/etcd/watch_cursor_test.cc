@@ -27,7 +27,8 @@ std::vector<Revisions> sent_revisions(const WatchCursor::Step& step) {
     std::vector<Revisions> replies;
     for (const WatchCursor::Reply& reply : step.replies) {
         pb::WatchReply decoded;
-        EXPECT_TRUE(decoded.ParseFromString(reply.concatenated()));
+        std::string scratch;
+        EXPECT_TRUE(decoded.ParseFromString(std::string(reply.concatenated(scratch))));
         replies.emplace_back();
         for (const pb::Event& event : decoded.events())
             replies.back().push_back(event.kv().mod_revision());

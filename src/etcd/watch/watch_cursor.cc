@@ -28,12 +28,13 @@ WatchCursor::WatchCursor(const pb::WatchCreate& request, Revision next, Revision
       next_(next),
       present_(present) {}
 
-std::string WatchCursor::Reply::concatenated() const {
-    std::string text;
-    text.reserve(bytes);
+std::string_view WatchCursor::Reply::concatenated(std::string& scratch) const {
+    if (events.size() == 1) return events.front().field;
+    scratch.clear();
+    scratch.reserve(bytes);
     for (const EncodedEvent& event : events)
-        text += event.field;
-    return text;
+        scratch += event.field;
+    return scratch;
 }
 
 WatchCursor::Step WatchCursor::advance(std::span<const EncodedEvent> events, Revision batch_next,

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <kvbus/watch.h>
@@ -30,7 +31,8 @@ class WatchCursor {
         std::span<const EncodedEvent> events{};  // Valid while both the batch and the Step exist.
         std::size_t bytes = 0;
 
-        [[nodiscard]] std::string concatenated() const;
+        // Returns the fields of all events in one buffer, which is `scratch` if they have to be copied.
+        [[nodiscard]] std::string_view concatenated(std::string& scratch) const;
     };
     // The replies for a batch that ends before `batch_next`. Its events before next() are skipped. Those
     // after `last`, unless that is none, are left out; the watch must then begin again from next().

@@ -102,12 +102,8 @@ class WatchStream final : public Handler {
         auto reply = reply_at<pb::WatchReply>(events.revision);
         reply.set_watch_id(id);
         reply.set_fragment(events.is_fragment);
-        // Most replies have one event, which needs no copy.
-        if (events.events.size() == 1) {
-            call_.output().send_events(std::move(reply), events.events.front().field);
-        } else {
-            call_.output().send_events(std::move(reply), events.concatenated());
-        }
+        std::string scratch;
+        call_.output().send_events(std::move(reply), events.concatenated(scratch));
         call_.gateway().shared.meter.sent_events += events.events.size();
         highest_revision_sent_ = std::max(highest_revision_sent_, events.revision);
     }
