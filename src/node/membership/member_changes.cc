@@ -130,7 +130,7 @@ void MemberChanges::try_change(Instant now, Pending& pending) {
                                                                   : reconfigure(now, pending);
         if (tried.ok()) return;
         pending.obstacle = tried.error();
-        pending.next_try = tried.error().code == Code::unavailable ? now + try_again_after : never;
+        pending.next_try = may_pass(now, pending) ? now + try_again_after : never;
         return;
     }
     pending.next_try = now + (replica_.role.leader ? ask_leader_again_after : try_again_after);
@@ -142,6 +142,16 @@ void MemberChanges::try_change(Instant now, Pending& pending) {
                         "'kvctl member list' shows how far it is"};
     peers_.send(replica_.role.leader, wire::ForwardedChange{pending.id, static_cast<std::uint32_t>(left),
                                                             pending.change, pending.asker.by, pending.rules});
+}
+
+// Whether the obstacle may go away by itself. A voter that has just started greets the others and serves its
+// clients before the leader has connected to it, so a change that follows the start must wait for its reply.
+bool MemberChanges::may_pass(Instant now, Pending& pending) const {
+    if (pending.obstacle.code != Code::quorum_at_risk) return pending.obstacle.code == Code::unavailable;
+    // The other half of the time is for the refusal to reach a member that has forwarded the change.
+    const Duration wait = std::min(config_.raft.election_timeout_max, (pending.deadline - now) / 2);
+    if (pending.quorum_awaited_until == never) pending.quorum_awaited_until = now + wait;
+    return now + try_again_after <= pending.quorum_awaited_until;
 }
 
 Result<void> MemberChanges::hand_over(Instant now, Pending& pending) {

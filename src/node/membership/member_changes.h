@@ -52,6 +52,7 @@ class MemberChanges {
         Stage stage = Stage::here;
         Instant next_try{};
         Index index{};
+        Instant quorum_awaited_until = never;  // Set when the change first finds too few voters.
         bool has_led = false;  // The target of a leadership transfer has led since the request.
         Error obstacle{Code::unavailable, "there is no leader to change the members"};
     };
@@ -60,6 +61,7 @@ class MemberChanges {
     [[nodiscard]] Result<void> check_level(Instant now, const MemberChange& change) const;
     [[nodiscard]] NodeId successor_in_place_of(NodeId witness) const;
     void try_change(Instant now, Pending& pending);
+    [[nodiscard]] bool may_pass(Instant now, Pending& pending) const;
     [[nodiscard]] Result<void> hand_over(Instant now, Pending& pending);
     [[nodiscard]] Result<void> reconfigure(Instant now, Pending& pending);
     void promote_learners(Instant now);

@@ -138,6 +138,20 @@ TEST_F(Membership, AChangeThatTheLeaderRefusesIsAnsweredThroughAFollowerToo) {
     EXPECT_THAT(voters(1), SizeIs(3));
 }
 
+TEST_F(Membership, AChangeWaitsForAVoterThatHasJustReturned) {
+    cluster.cut(2);
+    cluster.advance(milliseconds{600});
+    const MemberChange removal{.kind = MemberChangeKind::remove, .member = NodeId{3}};
+    for (const int node : {1, 3})
+        EXPECT_EQ(code_of(ask(node, removal)), Code::quorum_at_risk);
+
+    EXPECT_THAT(ask(1, removal, milliseconds{150}), IsEmpty());
+    cluster.heal();
+    cluster.advance(milliseconds{600});
+    EXPECT_EQ(code_of(cluster.replies(1, "operator")), Code::ok);
+    EXPECT_THAT(voters(1), SizeIs(2));
+}
+
 TEST_F(Membership, WithoutALeaderNothingChangesAndThatIsSaid) {
     cluster.cut(1);
     cluster.cut(2);
