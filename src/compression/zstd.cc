@@ -1,5 +1,6 @@
 #include "compression/zstd.h"
 
+#include <memory>
 #include <utility>
 
 #include <zstd.h>
@@ -38,12 +39,12 @@ Compressor::~Compressor() {
 }
 
 void Compressor::append(std::string& out, std::string_view plain) {
-    const std::size_t before = out.size();
-    out.resize(before + ZSTD_compressBound(plain.size()));
-    const std::size_t bytes =
-        ZSTD_compress2(context_, out.data() + before, out.size() - before, plain.data(), plain.size());
+    // A string would fill all of the bound with zeros, though most frames need a small part of it.
+    const std::size_t bound = ZSTD_compressBound(plain.size());
+    const auto frame = std::make_unique_for_overwrite<char[]>(bound);
+    const std::size_t bytes = ZSTD_compress2(context_, frame.get(), bound, plain.data(), plain.size());
     KV_CHECK(ZSTD_isError(bytes) == 0, "compression into a buffer of the bound's size cannot fail");
-    out.resize(before + bytes);
+    out.append(frame.get(), bytes);
 }
 
 // A sample misses repetitions at a distance, so it is trusted only after input that did not shrink.
