@@ -2,6 +2,7 @@
 
 usage: kvbench_test.py DIRECTORY_OF_PROGRAMS [unittest's arguments]
 """
+import itertools
 import json
 import os
 import signal
@@ -215,17 +216,19 @@ class CompareTables(unittest.TestCase):
         self.assertLessEqual({figure.row for figure in headline.FIGURES}, {*runner.ROWS, *runner.SLOW_DISK_ROWS})
 
     def test_the_search_for_the_capacity_ends_just_below_it(self):
-        def found_below(limit):
+        def found_below(limit, wrong_trial=None):
             search = capacity.Search()
-            while not search.is_complete():
-                factor = search.next_factor()
-                search.note(factor, has_passed=factor <= limit)
-            return search.passed
+            for trial in itertools.count():
+                if search.is_complete():
+                    return search.result()
+                search.note(has_passed=(search.factor <= limit) != (trial == wrong_trial))
 
         for limit in (0.3, 1.9, 2, 7.3, 100):
             found = found_below(limit)
             self.assertTrue(limit / capacity.RESOLUTION <= found <= limit, (limit, found))
         self.assertEqual(found_below(0), 0)
+        for wrong_trial in range(15):
+            self.assertAlmostEqual(found_below(7.3, wrong_trial), 7.3, delta=0.7, msg=wrong_trial)
 
     def test_a_busy_host_is_named(self):
         before = [100] * 8

@@ -2,6 +2,7 @@
 import json
 import math
 import re
+import statistics
 import subprocess
 import sys
 import time
@@ -18,29 +19,35 @@ from workloads.runner import start_generator
 MIX_NODES = 5000
 MIX = ROWS["Kubernetes, 5,000 nodes"]
 P99_MAX_US = 100_000
-FIRST_FACTOR, GROWTH, RESOLUTION, FACTOR_MIN = 2.0, 1.5, 1.06, 0.2
+FIRST_FACTOR, FIRST_STEP, RESOLUTION, FACTOR_MIN = 3.0, 1.6, 1.06, 0.2
+TURNS, COUNTED_TURNS = 7, 5
 PAUSE_SECONDS = 2
 
 
 class Search:
-    """Finds a factor that has passed, within RESOLUTION of one that has failed; or 0."""
+    """A staircase: the factor rises after a pass and falls after a failure, and each turn shortens the step, down to RESOLUTION.
+
+    A bisection would trust each trial, so that one stall of the host, or one quiet moment, would decide the result.
+    """
 
     def __init__(self) -> None:
-        self.passed, self.failed = 0.0, math.inf
+        self.factor, self.step = FIRST_FACTOR, FIRST_STEP
+        self.last: tuple[float, bool] | None = None
+        self.turns: list[float] = []  # Of each pair of neighbouring trials that disagree, the factor that has passed.
 
     def is_complete(self) -> bool:
-        return self.failed <= max(self.passed * RESOLUTION, FACTOR_MIN)
+        return len(self.turns) == TURNS or self.factor < FACTOR_MIN
 
-    def note(self, factor: float, has_passed: bool) -> None:
-        if has_passed:
-            self.passed = factor
-        else:
-            self.failed = factor
+    def note(self, has_passed: bool) -> None:
+        if self.last and self.last[1] != has_passed:
+            self.turns.append(self.factor if has_passed else self.last[0])
+            self.step = max(math.sqrt(self.step), RESOLUTION)
+        self.last = self.factor, has_passed
+        self.factor *= self.step if has_passed else 1 / self.step
 
-    def next_factor(self) -> float:
-        if self.failed == math.inf:
-            return self.passed * GROWTH if self.passed else FIRST_FACTOR
-        return math.sqrt(self.passed * self.failed) if self.passed else self.failed / GROWTH
+    def result(self) -> float:
+        """A factor that has passed, or 0. The first turns only find the range."""
+        return statistics.median_low(self.turns[-COUNTED_TURNS:]) if len(self.turns) == TURNS else 0
 
 
 def load_objects(side: Members) -> None:
@@ -73,22 +80,23 @@ class Trials:
         self.generator = cleanup.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
         cleanup.callback(self.generator.kill)
         self.side, self.search = side, Search()
-        self.best: Run = {}
+        self.passed: dict[float, Run] = {}
 
     def try_next(self, seconds: float) -> None:
-        factor = self.search.next_factor()
+        factor = self.search.factor
         run = try_rate(self.side, self.generator, factor, seconds)
         print(f"      {self.side.name:10} {factor * MIX_NODES:7,.0f} nodes: p99 {run['p99_us'] / 1000:.0f} ms, of events {run['event_p99_us'] / 1000:.0f} ms, "
               f"{run['errors']} errors, {run['members']:.0f} % + {run['generator']:.0f} % of a core", file=sys.stderr)
         has_passed = not run["errors"] and max(run["p99_us"], run["event_p99_us"]) < P99_MAX_US
-        self.search.note(factor, has_passed)
+        self.search.note(has_passed)
         if has_passed:
-            self.best = run
+            self.passed[factor] = run
 
     def figures(self) -> Run:
-        if not (best := self.best):
+        if not (factor := self.search.result()):
             return {"nodes": 0}
-        return {"nodes": self.search.passed * MIX_NODES, "calls per second": best["calls"] / best["seconds"], "p99, ms": best["p99_us"] / 1000,
+        best = self.passed[factor]
+        return {"nodes": factor * MIX_NODES, "calls per second": best["calls"] / best["seconds"], "p99, ms": best["p99_us"] / 1000,
                 "p99 of a watch event, ms": best["event_p99_us"] / 1000, "CPU, % of a core": best["members"], "generator's CPU, % of a core": best["generator"]}
 
 
