@@ -16,3 +16,14 @@ kvbus_library(base SIMULATED
 set_source_files_properties(escaping.cc log.cc log_writer.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # A program that has no use for passwords need not link libsodium.
 set_source_files_properties(secrets.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
+if(NOT KVBUS_CLIENT_ONLY)
+  add_library(kvbus_cached_new OBJECT memory/cached_new.cc)
+  target_link_libraries(kvbus_cached_new PRIVATE kvbus_options)
+endif()
+# Makes a server use base/memory/block_cache.h. A sanitizer brings its own allocator, and must see each release.
+function(kvbus_use_block_cache program)
+  if(NOT KVBUS_SANITIZE)
+    target_link_libraries(${program} PRIVATE kvbus_cached_new)
+  endif()
+endfunction()

@@ -46,3 +46,4 @@ set_source_files_properties(main.cc PROPERTIES COMPILE_OPTIONS "${quick_to_compi
 
 add_executable(kvetcd main.cc)
 target_link_libraries(kvetcd PRIVATE kvbus_etcd CLI11::CLI11 PkgConfig::SYSTEMD)
+kvbus_use_block_cache(kvetcd)

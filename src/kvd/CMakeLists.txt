@@ -11,3 +11,4 @@ target_compile_options(kvbus_kvd PRIVATE ${quick_to_compile})
 
 add_executable(kvd main.cc)
 target_link_libraries(kvd PRIVATE kvbus_kvd)
+kvbus_use_block_cache(kvd)

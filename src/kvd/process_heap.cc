@@ -15,7 +15,8 @@
 namespace kvbus::kvd {
 namespace {
 
-constexpr int urgent_trim_share = 20;  // trims take at most this fraction of the time
+constexpr std::uint64_t block_cache_share = 16;  // of the freed memory that the budget allows
+constexpr int urgent_trim_share = 20;            // trims take at most this fraction of the time
 constexpr int routine_trim_share = 200;
 // Buffers that were in use at the last trim may be free by now, which no figure shows.
 constexpr Duration routine_trim_interval = std::chrono::seconds{10};
@@ -31,8 +32,14 @@ Duration thread_time() {
 
 ProcessHeap::ProcessHeap(const node::MemoryBudget& budget)
     : budget_(budget),
+      block_cache_(budget.freed / block_cache_share),
       statm_(::open("/proc/self/statm", O_RDONLY | O_CLOEXEC)),
       trimmed_at_(monotonic_now()) {}
+
+void ProcessHeap::set_budget(const node::MemoryBudget& budget) {
+    budget_ = budget;
+    block_cache_.limit(budget.freed / block_cache_share);
+}
 
 std::uint64_t ProcessHeap::anonymous_bytes() const {
     std::array<char, 128> text{};
@@ -46,10 +53,12 @@ std::uint64_t ProcessHeap::anonymous_bytes() const {
 }
 
 std::uint64_t ProcessHeap::measure(std::uint64_t in_use, bool is_under_pressure) {
+    const Instant now = monotonic_now();
+    block_cache_.expire(now);
     std::uint64_t resident = anonymous_bytes();
     const auto overhead = [&] { return resident - std::min(resident, in_use); };
     least_overhead_ = std::min(least_overhead_, overhead());
-    const Duration since_trim = monotonic_now() - trimmed_at_;
+    const Duration since_trim = now - trimmed_at_;
     const bool is_urgent = is_under_pressure || overhead() > least_overhead_ + 2 * budget_.freed;
     const Duration wait = is_urgent ? urgent_trim_share * trim_took_
                                     : std::max(routine_trim_interval, routine_trim_share * trim_took_);
@@ -63,6 +72,7 @@ std::uint64_t ProcessHeap::measure(std::uint64_t in_use, bool is_under_pressure)
 
 void ProcessHeap::return_freed() {
     const Duration before = thread_time();
+    block_cache_.release();
     malloc_trim(0);
     trim_took_ = thread_time() - before;
     trimmed_at_ = monotonic_now();

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 
+#include "base/memory/block_cache.h"
 #include "base/time.h"
 #include "net/descriptor.h"
 #include "node/memory/budget.h"
@@ -21,7 +22,7 @@ class ProcessHeap final : public node::ProcessMemory {
 
     [[nodiscard]] std::uint64_t measure(std::uint64_t in_use, bool is_under_pressure) override;
     void return_freed() override;
-    void set_budget(const node::MemoryBudget& budget) { budget_ = budget; }
+    void set_budget(const node::MemoryBudget& budget);
     // Does the governor's work while the log is replayed.
     void replayed(machine::Machine& machine, std::uint64_t entry_bytes);
 
@@ -29,6 +30,7 @@ class ProcessHeap final : public node::ProcessMemory {
     [[nodiscard]] std::uint64_t anonymous_bytes() const;  // 0 without /proc
 
     node::MemoryBudget budget_;
+    BlockCache block_cache_;
     const Descriptor statm_;
     std::uint64_t least_overhead_ = 0;    // since the last trim
     std::uint64_t unmeasured_bytes_ = 0;  // of replayed entries

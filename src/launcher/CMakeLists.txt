@@ -11,3 +11,4 @@ target_compile_options(kvbus_launcher PRIVATE ${quick_to_compile})
 
 add_executable(kvbus-etcd main.cc)
 target_link_libraries(kvbus-etcd PRIVATE kvbus_launcher)
+kvbus_use_block_cache(kvbus-etcd)

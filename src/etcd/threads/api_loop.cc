@@ -8,6 +8,7 @@
 #include <pthread.h>
 
 #include "base/hash.h"
+#include "base/memory/block_cache.h"
 #include "base/prefetch.h"
 #include "etcd/rpc/router.h"
 #include "net/sockets.h"
@@ -34,6 +35,11 @@ std::size_t connections_with_buffers(const Gateway& gateway) {
     const std::size_t bytes =
         gateway.shared.unsent_bytes.capacity() / share_of_output / gateway.options.threads;
     return std::min(bytes / TlsStream::buffer_bytes, connections_max);
+}
+
+std::size_t block_cache_bytes(const Gateway& gateway) {
+    constexpr std::size_t share_of_output = 32;
+    return gateway.shared.unsent_bytes.capacity() / share_of_output / gateway.options.threads;
 }
 
 // After 80 s, the kernel closes the connection of a client that is gone or reads nothing.
@@ -104,11 +110,16 @@ void ApiLoop::join() {
 
 void ApiLoop::run() {
     pthread_setname_np(pthread_self(), "api");
+    BlockCache block_cache(block_cache_bytes(gateway_));
     while (is_running_) {
         wait();
         const Instant now = monotonic_now();
         gateway_.receive(now, polled_);
-        if (now >= next_tick_) tick(now);
+        if (now >= next_tick_) {
+            tick(now);
+            block_cache.limit(block_cache_bytes(gateway_));
+            block_cache.expire(now);
+        }
         gateway_.has_unread_input = false;
         serve_due_connections();
         gateway_.send(monotonic_now());

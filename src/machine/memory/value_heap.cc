@@ -57,7 +57,8 @@ inline void* ValueHeap::take_block(std::size_t size_class) {
     if (slabs.empty() || slabs.back().used == slabs.back().capacity) {
         const std::size_t capacity =
             std::clamp(class_bytes / slab_share, bytes, slab_bytes_max) / bytes * bytes;
-        slabs.push_back({std::make_unique_for_overwrite<char[]>(capacity), capacity});
+        slabs.push_back({{static_cast<char*>(std::malloc(capacity)), Slab::Free{}}, capacity});
+        KV_CHECK(slabs.back().memory != nullptr, "out of memory");
         class_bytes += capacity;
     }
     Slab& slab = slabs.back();

@@ -11,6 +11,7 @@
 
 #include <array>
 #include <cstdint>
+#include <cstdlib>
 #include <functional>
 #include <memory>
 #include <string_view>
@@ -37,8 +38,11 @@ class ValueHeap {
 
   private:
     struct Slab {
-        std::unique_ptr<char[]> memory;
-        std::size_t capacity = 0;  // Both sizes are in bytes.
+        struct Free {
+            void operator()(char* memory) const { std::free(memory); }
+        };
+        std::unique_ptr<char[], Free> memory;  // From malloc, since operator new may round a size up.
+        std::size_t capacity = 0;              // Both sizes are in bytes.
         std::size_t used = 0;
     };
     struct SizeClass {
