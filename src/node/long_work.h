@@ -40,6 +40,7 @@ class LongWork {
     }
 
     [[nodiscard]] bool is_paused() const { return is_paused_; }
+    [[nodiscard]] bool has_many_writes(Instant now) const { return now < busy_until_; }
     // Returns when the next part is due. Input may start an iteration earlier.
     [[nodiscard]] Instant next_part(bool has_pending_writes) const {
         return std::max(has_pending_writes ? writes_pass_until_ : at_once, reader_rest_until_);

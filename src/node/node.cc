@@ -131,7 +131,8 @@ void Node::State::turn(Instant now) {
 
     manage_memory(now);
     // No reply waits for a step of a snapshot, but those to requests for a backup.
-    if (!long_work.is_paused()) snapshots.turn(now, alarms.is_trusted(), disk_history.durable_end());
+    if (!long_work.is_paused())
+        snapshots.turn(now, alarms.is_trusted(), disk_history.durable_end(), long_work.has_many_writes(now));
     if (const Revision compacted = snapshots.awaited_history()) disk_history.make_durable(compacted);
     counters.client_frames_out += answers.flush();
 }

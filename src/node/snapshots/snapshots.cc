@@ -45,8 +45,8 @@ Snapshots::Snapshots(const Config& config, Replica& replica, Disk& disk, const D
     if (current != nullptr) current_ = current->meta;
 }
 
-void Snapshots::turn(Instant now, bool is_trusted, Revision history_end) {
-    if (is_trusted && !databases_.has_image()) take(now, history_end);
+void Snapshots::turn(Instant now, bool is_trusted, Revision history_end, bool has_many_writes) {
+    if (is_trusted && !databases_.has_image()) take(now, history_end, has_many_writes);
     if (taker_.is_walking() && databases_.awaits_image() && !std::exchange(has_yielded_to_database_, true))
         taker_.abandon(replica_.machine, disk_);
     databases_.turn(now, !taker_.is_walking());
@@ -63,7 +63,7 @@ Instant Snapshots::deadline() const {
     return deadline;
 }
 
-void Snapshots::take(Instant now, Revision history_end) {
+void Snapshots::take(Instant now, Revision history_end, bool has_many_writes) {
     if (!backups_.empty()) answer_backups(now);
     Index wanted;
     for (const Backup& backup : backups_)
@@ -74,7 +74,7 @@ void Snapshots::take(Instant now, Revision history_end) {
     taker_.turn(now, replica_.applied, replica_.core.applied_membership(),
                 {wanted, holder_.is_fetched(now), holder_.is_backed_up(now), config_.memory.snapshot_queue,
                  replica_.leads() ? &replica_.core : nullptr, config_.disk_free_bytes_min, plan,
-                 purged_through_, history_end},
+                 purged_through_, history_end, has_many_writes && !databases_.awaits_image()},
                 replica_.machine, disk_);
     if (taker_.lacked_bytes() == 0 || !wanted) return;
     refuse_backups({Code::no_space, "member " + config_.name +

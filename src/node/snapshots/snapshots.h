@@ -60,7 +60,7 @@ class Snapshots {
     void applied(const raft::Entry& entry, std::uint64_t visited) { taker_.applied(entry, visited); }
     void on_new_settings() { taker_.change_policy(config_.snapshots); }
     // `history_end` is DiskHistory::durable_end().
-    void turn(Instant now, bool is_trusted, Revision history_end);
+    void turn(Instant now, bool is_trusted, Revision history_end, bool has_many_writes);
     [[nodiscard]] Revision awaited_history() const { return taker_.awaited_history(); }
     void abandon(const Error& why);  // Cancels the snapshot in progress, and fails the waiting backups.
 
@@ -83,7 +83,7 @@ class Snapshots {
     enum class Replacement : std::uint8_t { none, verifying, verified, loading, failed };
 
     [[nodiscard]] bool fits_beside_state(const wire::SnapshotManifest& manifest) const;
-    void take(Instant now, Revision history_end);
+    void take(Instant now, Revision history_end, bool has_many_writes);
     void answer_backups(Instant now);
     void refuse_backups(const Error& why);
 

@@ -23,6 +23,10 @@ constexpr std::uint64_t samples_max = 16;  // The retained log is sampled this o
 constexpr std::uint64_t growth_while_fetched = 4;
 // A state that has shrunk by half plus this much gets a new snapshot, to free disk and shorten a restart.
 constexpr std::uint64_t shrinkage_min = 64 << 20;
+// The pace beside many writes. By default a snapshot then ends within half of the log's next interval.
+constexpr std::uint64_t paced_bytes_per_log_byte = 4;
+constexpr std::uint64_t paced_bytes_per_millisecond = 8 << 10;
+constexpr Duration pace_pause = std::chrono::milliseconds{5};
 constexpr Duration backup_pause = std::chrono::milliseconds{100};
 constexpr Duration history_pause = std::chrono::milliseconds{2};
 constexpr Duration history_wait_max = std::chrono::seconds{5};  // A stalled history must not keep the log.
@@ -103,6 +107,19 @@ bool SnapshotTaker::is_due(const Demand& demand, Index applied, const raft::Memb
     return !demand.last_is_fetched || grown >= growth_while_fetched * limit;
 }
 
+// At full speed, compression takes half a core, and the writes of a busy machine pile up behind it. A lower
+// priority does not prevent that. So a snapshot that nothing waits for is spread over the growth of the log.
+bool SnapshotTaker::is_ahead_of_pace(Instant now, const Demand& demand,
+                                     const machine::Machine& machine) const {
+    if (walk_ == nullptr || walk_->has_all_parts || !demand.prefers_writes) return false;
+    if (demand.wanted || demand.purged_through) return false;
+    // The old log takes disk space until the end, and released values have to pass through the snapshot.
+    if (!demand.disk.keeps_spares || machine.has_release_backlog()) return false;
+    const auto milliseconds = static_cast<std::uint64_t>(to_milliseconds(now - walk_->began));
+    return stored_bytes_ > paced_bytes_per_log_byte * (log_bytes_ - log_bytes_at_walk_) +
+                               paced_bytes_per_millisecond * milliseconds;
+}
+
 // A snapshot must not take the space that the log needs.
 bool SnapshotTaker::has_disk_space(const machine::Machine& machine, const Disk& disk,
                                    std::uint64_t free_min) {
@@ -115,7 +132,7 @@ bool SnapshotTaker::has_disk_space(const machine::Machine& machine, const Disk& 
     return lacked_bytes_ == 0;
 }
 
-void SnapshotTaker::begin(raft::EntryId applied, const raft::Membership& membership,
+void SnapshotTaker::begin(Instant now, raft::EntryId applied, const raft::Membership& membership,
                           machine::Machine& machine, Disk& disk) {
     KV_CHECK(walk_ == nullptr && publishing_ == 0, "at most one snapshot is in progress");
     if (mutated(Mutant::snapshot_at_later_index_than_said) && applied.index.value > 1) --applied.index.value;
@@ -128,8 +145,8 @@ void SnapshotTaker::begin(raft::EntryId applied, const raft::Membership& members
         compresses ? disk.compress_and_store(std::move(chunk)) : disk.store(std::move(chunk));
     };
     stored_bytes_ = 0;
-    walk_ =
-        std::make_unique<Walk>(Walk{{.meta = meta}, wire::ImageWriter(meta.id, policy_.chunk_bytes, store)});
+    walk_ = std::make_unique<Walk>(
+        Walk{{.meta = meta}, wire::ImageWriter(meta.id, policy_.chunk_bytes, store), now});
     walk_->manifest.header = machine.begin_image(walk_->writer);
     cost_at_walk_ = cost_;
     log_bytes_at_walk_ = log_bytes_;
@@ -160,14 +177,19 @@ void SnapshotTaker::turn(Instant now, raft::EntryId applied, const raft::Members
         due_ = now + disk_pause;
         return;
     }
+    if (is_ahead_of_pace(now, demand, machine)) {
+        due_ = now + pace_pause;
+        return;
+    }
     // Only what writes force out can overflow the queue.
     queue_bytes_max_ = std::numeric_limits<std::uint64_t>::max();
-    if (walk_ == nullptr) begin(applied, membership, machine, disk);
+    if (walk_ == nullptr) begin(now, applied, membership, machine, disk);
     if (!machine.continue_image(policy_.parts_per_turn)) {
         queue_bytes_max_ = demand.queue.abandon;
         due_ = now;
         return;
     }
+    walk_->has_all_parts = true;
     if (machine.damage()) return abandon(machine, disk);
     if (demand.last_is_backed_up && demand.disk.keeps_spares && !demand.purged_through) {
         due_ = now + backup_pause;

@@ -41,6 +41,8 @@ class SnapshotTaker {
         DiskPlan disk{};
         Index purged_through{};  // A purge waits for a snapshot of at least this index, unless it is zero.
         Revision history_end = machine::revision_max;  // The history on disk is durable before this revision.
+        bool prefers_writes =
+            false;  // The member is busy with writes, and no other image waits for its turn.
     };
     // The compacted revision of a snapshot that waits for the history on disk, or else none.
     [[nodiscard]] Revision awaited_history() const {
@@ -78,17 +80,21 @@ class SnapshotTaker {
     struct Walk {
         wire::SnapshotManifest manifest;
         wire::ImageWriter writer;
+        Instant began;
+        bool has_all_parts = false;
         Instant awaits_history_until = never;
     };
     struct Sample {
         Index index;
         std::uint64_t bytes = 0;  // The log had this size at `index`.
     };
-    void begin(raft::EntryId applied, const raft::Membership& membership, machine::Machine& machine,
-               Disk& disk);
+    void begin(Instant now, raft::EntryId applied, const raft::Membership& membership,
+               machine::Machine& machine, Disk& disk);
     [[nodiscard]] std::uint64_t head_start(const raft::Membership& membership, std::uint64_t interval) const;
     [[nodiscard]] bool is_due(const Demand& demand, Index applied, const raft::Membership& membership,
                               const machine::Machine& machine) const;
+    [[nodiscard]] bool is_ahead_of_pace(Instant now, const Demand& demand,
+                                        const machine::Machine& machine) const;
     [[nodiscard]] bool has_disk_space(const machine::Machine& machine, const Disk& disk,
                                       std::uint64_t free_min);
     [[nodiscard]] std::uint64_t draw_id();
