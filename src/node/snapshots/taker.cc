@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/sometimes.h"
+#include "raft/membership.h"
 
 namespace kvbus::node {
 namespace {
