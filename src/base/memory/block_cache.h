@@ -24,7 +24,7 @@ namespace kvbus {
 
 class BlockCache {
   public:
-    // A larger cache gains nothing more for the batches of a saturated member.
+    // The limit of one thread, however large the memory budget is.
     static constexpr std::size_t useful_bytes = 4 << 20;
 
     explicit BlockCache(std::size_t bytes_max) : outer_(std::exchange(current_, this)) { limit(bytes_max); }

@@ -41,8 +41,8 @@ class SnapshotTaker {
         DiskPlan disk{};
         Index purged_through{};  // A purge waits for a snapshot of at least this index, unless it is zero.
         Revision history_end = machine::revision_max;  // The history on disk is durable before this revision.
-        bool prefers_writes =
-            false;  // The member is busy with writes, and no other image waits for its turn.
+        // The member is busy with writes, and no other image waits for its turn.
+        bool prefers_writes = false;
     };
     // The compacted revision of a snapshot that waits for the history on disk, or else none.
     [[nodiscard]] Revision awaited_history() const {
