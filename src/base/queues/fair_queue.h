@@ -80,9 +80,23 @@ class FairQueue {
         return taken;
     }
 
+    // The cost of the selected flows. `selects` sees only the first item of each flow.
+    [[nodiscard]] std::uint64_t cost_of_flows(const auto& selects) {
+        std::uint64_t cost = 0;
+        for_each_flow([&](const Items& items, std::size_t /*flows*/) {
+            if (selects(items.entries.front().item)) cost += items.cost;
+        });
+        return cost;
+    }
+
     // Takes the newest items of the flows that would wait longest, until the rest costs at most `cost_max`.
     // One item always stays.
     [[nodiscard]] std::vector<Item> take_excess(std::uint64_t cost_max) {
+        return take_excess(cost_max, [](const Item&) { return true; });
+    }
+
+    // The same among the flows that cost_of_flows() counts.
+    [[nodiscard]] std::vector<Item> take_excess(std::uint64_t cost_max, const auto& selects) {
         if (cost_ <= cost_max) return {};
         using Rank = std::tuple<std::uint64_t, std::uint64_t, std::size_t, Items*>;
         std::priority_queue<Rank> longest;
@@ -90,12 +104,20 @@ class FairQueue {
             if (!items.empty())
                 longest.emplace(items.cost * flows, items.entries.back().arrival, flows, &items);
         };
-        for_each_flow(rank);
+        std::uint64_t cost = 0;
+        std::size_t size = 0;
+        for_each_flow([&](Items& items, std::size_t flows) {
+            if (!selects(std::as_const(items.entries.front().item))) return;
+            cost += items.cost;
+            size += items.entries.size();
+            rank(items, flows);
+        });
 
         std::vector<Item> taken;
-        while (cost_ > cost_max && size_ > 1) {
+        for (; cost > cost_max && size > 1; --size) {
             const auto [wait, arrival, flows, items] = longest.top();
             longest.pop();
+            cost -= items->entries.back().cost;
             taken.push_back(release(items->take(std::prev(items->entries.end()))));
             rank(*items, flows);
         }

@@ -22,6 +22,17 @@ constexpr std::uint64_t queue_eighths = 3, window_eighths = 2, throttle_divisor 
 // it.
 constexpr std::chrono::microseconds shedding_pause_per_write{5};
 
+// A latency above this comes from a large write or a passing stall, and says little about the next write.
+// So a write with etcd's 7 s waits for over 5 s before it is refused.
+constexpr Duration commit_reserve_max = std::chrono::milliseconds{1500};
+
+// Another member sends no more than its window, and etcd's API no more than its credit. Their backlog grows
+// in their own queues, where they judge it. What they have here looks too long only while the cluster is slow
+// for a moment, as during a catch-up, and refusing it would hit callers that wait for their replies.
+bool lacks_flow_control(const HeldWrite& held) {
+    return !held.write.asker.forwarded_by && !held.write.asker.route.is_of_api;
+}
+
 std::uint64_t cost_max(const Config& config, const Answers& answers, std::uint64_t eighths) {
     return config.in_flight_bytes_max / 8 * eighths / (answers.is_throttled() ? throttle_divisor : 1);
 }
@@ -145,7 +156,8 @@ void Writes::drop_unwanted(Instant now) {
 // A write that has waited needs time to spare. Otherwise the writes that are served would all just miss their
 // deadlines.
 Instant Writes::earliest_feasible_deadline(Instant now) const {
-    return now + (replica_.role.leader ? window_.expected_latency() * 3 / 2 : Duration{});
+    if (!replica_.role.leader) return now;
+    return now + std::min(window_.expected_latency() * 3 / 2, commit_reserve_max);
 }
 
 void Writes::shed(Instant now) {
@@ -153,8 +165,9 @@ void Writes::shed(Instant now) {
     next_shedding_ = now + static_cast<Duration::rep>(queue_.size()) * shedding_pause_per_write;
     const Instant earliest = earliest_feasible_deadline(now);
     if (first_queued_deadline_ <= earliest) refuse_due_by(earliest);
-    for (const HeldWrite& held :
-         queue_.take_excess(backlog_limit_.queue_max(now, queue_.cost(), cost_in_flight())))
+    const std::uint64_t backlog_max =
+        backlog_limit_.queue_max(now, queue_.cost_of_flows(lacks_flow_control), cost_in_flight());
+    for (const HeldWrite& held : queue_.take_excess(backlog_max, lacks_flow_control))
         refuse_as_late(held.write);
 }
 

@@ -87,5 +87,16 @@ TEST(FairQueue, TheExcessIsTheNewestOfTheLongestFlow) {
     EXPECT_EQ(pop_some(queue), "q");
 }
 
+TEST(FairQueue, FlowsThatAreNotSelectedNeitherCountNorLoseItems) {
+    FairQueue<char> queue;
+    push_all(queue, {1, 1}, 10, "12345");
+    push_all(queue, {1, 2}, 10, "abc");
+    const auto is_letter = [](char item) { return item >= 'a'; };
+    EXPECT_EQ(queue.cost_of_flows(is_letter), 30U);
+    EXPECT_TRUE(queue.take_excess(30, is_letter).empty());
+    EXPECT_EQ(queue.take_excess(0, is_letter), (std::vector{'c', 'b'}));
+    EXPECT_EQ(queue.cost(), 60U);
+}
+
 }  // namespace
 }  // namespace kvbus

@@ -34,6 +34,21 @@ class Dispatch : public ::testing::Test {
                 cluster_.node(node).persisted(cluster_.now(), cluster_.disk(node).finish());
         cluster_.settle();
     }
+    // The cluster completes ten writes in a second, however large its window is.
+    void commit_slowly_for(Duration time) {
+        cluster_.settle();
+        for (const Instant end = cluster_.now() + time; cluster_.now() < end;) {
+            const std::uint64_t in_flight =
+                under_way(1) - cluster_.node(1).status(cluster_.now()).queued_calls;
+            cluster_.advance(100ms * std::max<std::uint64_t>(in_flight, 1));
+            commit_once();
+        }
+    }
+    [[nodiscard]] std::uint64_t refused_as_late() {
+        const wire::NodeStatus status = cluster_.node(1).status(cluster_.now());
+        const auto found = std::ranges::find(status.refusals, "late_write", &wire::RefusalCount::reason);
+        return found == status.refusals.end() ? 0 : found->total;
+    }
     [[nodiscard]] std::uint64_t proposals() { return cluster_.node(1).status(cluster_.now()).proposals; }
     [[nodiscard]] std::uint64_t under_way(int node) {
         return cluster_.node(node).status(cluster_.now()).requests_under_way;
@@ -108,6 +123,61 @@ TEST_F(Dispatch, TheStatusCountsQueuedAndRefusedWrites) {
     EXPECT_EQ(std::ranges::find(status.refusals, "late_write", &wire::RefusalCount::reason)->total, 1U);
     commit_once();
     EXPECT_GE(cluster_.node(1).status(cluster_.now()).queue_wait_us, 150'000U);
+}
+
+TEST_F(Dispatch, ALongBacklogOfANativeClientIsRefusedEarly) {
+    hold_disks(true);
+    flood(1, 150);
+    commit_slowly_for(4s);
+    EXPECT_GT(refused_as_late(), 50U);
+}
+
+TEST_F(Dispatch, TheBacklogOfEtcdsApiIsNotJudgedTwiceNorHeldAgainstOthers) {
+    hold_disks(true);
+    const Route api{.address = Blob::copy_of("api"), .is_in_process = true, .is_of_api = true};
+    for (std::uint64_t id = 1; id <= 200; ++id) {
+        std::string body;
+        wire::append_request(body, within(60s, put(id, "flood", large_value_)));
+        cluster_.node(1).client_frame(cluster_.now(), api, body);
+    }
+    commit_slowly_for(4s);
+    for (std::uint64_t id = 1; id <= 3; ++id)
+        cluster_.request(1, "quiet", within(60s, put(id, "k", large_value_)));
+    commit_slowly_for(4s);
+    EXPECT_GT(cluster_.node(1).status(cluster_.now()).queued_calls, 50U);
+    EXPECT_EQ(refused_as_late(), 0U);
+}
+
+TEST_F(Dispatch, TheLeaderKeepsWhatAFollowersWindowHasLetThrough) {
+    cluster_.advance(3s);
+    hold_disks(true);
+    cluster_.request(3, "c", within(60s, put(1, "flood", large_value_)));
+    cluster_.node(3).turn(cluster_.now());
+    const std::string frame = cluster_.sent<wire::Forward>(3).at(0);
+    auto forward = std::get<wire::Forward>(wire::decode_peer_frame(frame)->body);
+    for (int copy = 0; copy < 150; ++copy) {
+        ++forward.commands.at(0).id;
+        ++forward.commands.at(0).command.sequence.value;
+        cluster_.deliver(1, cluster_.frame(3, 1, forward));
+    }
+    commit_slowly_for(4s);
+    EXPECT_GT(cluster_.node(1).status(cluster_.now()).queued_calls, 50U);
+    EXPECT_EQ(refused_as_late(), 0U);
+}
+
+TEST_F(Dispatch, SlowCommitsTakeLittleOfTheTimeThatAWriteMayWait) {
+    hold_disks(true);
+    for (std::uint64_t id = 1; id <= 5; ++id) {  // The latency target rises to its maximum.
+        cluster_.request(1, "earlier", within(60s, put(id, "k", "v")));
+        cluster_.advance(3s);
+        commit_once();
+    }
+    flood(1, 10);
+    cluster_.request(1, "flood", within(7s, put(11, "k", "v")));
+    cluster_.advance(5400ms);
+    EXPECT_EQ(refused_as_late(), 0U);
+    cluster_.advance(400ms);
+    EXPECT_EQ(refused_as_late(), 1U);
 }
 
 TEST_F(Dispatch, AGatewaysCreditFollowsTheWindowAndFitsTheQueue) {
