@@ -5,6 +5,7 @@ import sys
 import time
 from pathlib import Path
 
+from promises.audits import METRIC_AGE_SECONDS
 from promises.observations import LogSample, Period
 
 STANDS_IN = b"the witness stands in"
@@ -36,8 +37,13 @@ def observe_stand_ins(played, stopped):
 
 
 def observe_logs(played, stopped):
+    voters = played.cluster.voters_with_data
     while not stopped.wait(SAMPLE_PAUSE_SECONDS):
-        start, samples = time.monotonic(), [played.cluster.metrics(name) for name in played.cluster.voters_with_data]
+        if voters != played.cluster.voters_with_data:
+            voters = played.cluster.voters_with_data
+            stopped.wait(METRIC_AGE_SECONDS)  # A new voter's metrics may still be those of the learner that was catching up.
+            continue
+        start, samples = time.monotonic(), [played.cluster.metrics(name) for name in voters]
         if all(samples):
             played.seen.log_samples.append(LogSample(Period(start, time.monotonic()), max(each["raft_commit_index"] for each in samples),
                                                      [each["raft_durable_index"] for each in samples]))

@@ -3,6 +3,7 @@ import json
 import time
 from contextlib import nullcontext
 
+from etcd_member.fixture import READY
 from harness.clock import CLOCK, clock_variable, set_clock
 from harness.remnants import marked_value, new_marker
 from promises import audits
@@ -156,6 +157,22 @@ def start_with_other_data(played, random, suffix):
     return names
 
 
+def await_refill(played, name):
+    """A leader refills an empty directory, and a return to the original one would then be a rollback.
+
+    A member that had joined knows only the machines of that time. If all of those were replaced since, it gives up, and needs its volume."""
+    cluster = played.cluster
+    process = cluster.nodes.pop(name)  # Its exit must not end the wait with an error.
+    try:
+        played.wait(lambda: process.poll() is not None or READY in cluster.log_since_start(name), lambda: f"the refill of {name}")
+    finally:
+        cluster.nodes[name] = process
+    if process.poll() is not None and "none answers at its peer URL" in cluster.log_since_start(name):
+        cluster.run_member(name)
+    else:
+        cluster.flags[name].append(f"--data-dir={name}.empty")
+
+
 @needs(has_peers)
 def empty_directories(played, random):
     """Volumes are not mounted at a boot. Once they are, all writes are back, as deploy/RECOVERY.md says."""
@@ -163,8 +180,8 @@ def empty_directories(played, random):
     with played.failure("empty directories"):
         names = start_with_other_data(played, random, "empty")
         if any(" leads in term " in cluster.log_since_start(name) for name in cluster.voters if name not in names):
-            for name in names:  # That leader refills the empty directories, so a return to the original ones would be a rollback.
-                cluster.flags[name].append(f"--data-dir={name}.empty")
+            for name in names:
+                await_refill(played, name)
         else:
             for name in names:
                 cluster.crash(name)
