@@ -11,6 +11,7 @@ void wait_for_snapshot(State& state, Progress& follower) {
     sometimes(Sometimes::snapshot_offered);
     follower.wait_for_snapshot();
     offer_snapshot(state, follower);
+    follower.activity.first_offered = state.snapshot->last.index;
 }
 
 // Also what it installed itself is held by this node, and whoever took it may be gone for good.
@@ -22,7 +23,8 @@ void offer_snapshot(State& state, const Progress& follower) {
 }
 
 // A reader may pause, as for a snapshot of its own. A follower that loads a snapshot does not advance at all,
-// and needs what follows that snapshot.
+// and needs what follows that snapshot. That may be any of those offered: a slow follower that needed the
+// newest one after each installation would never finish.
 std::optional<Index> log_needed_after(const State& state, Index absent_min) {
     constexpr int timeouts_of_pause = 5;
     const Instant lately = state.now - timeouts_of_pause * state.config.election_timeout_max;
@@ -31,7 +33,7 @@ std::optional<Index> log_needed_after(const State& state, Index absent_min) {
         const bool gets_snapshot = follower.mode() == Mode::snapshot;
         const Instant active = gets_snapshot ? follower.activity.answered : follower.activity.advanced;
         Index position = follower.mode() == Mode::probe ? follower.next() - 1 : follower.match();
-        if (gets_snapshot) position = state.snapshot->last.index;
+        if (gets_snapshot) position = std::max(follower.activity.first_offered, state.log_start.index);
         const bool is_absent = follower.is_lost() || active < lately;
         if (is_absent && (gets_snapshot || position < absent_min)) continue;
         if (is_witness(state.membership(), follower.id())) continue;

@@ -49,6 +49,16 @@ TEST_F(NeededLog, FollowsTheSnapshotThatAMemberLoadsHoweverLongThatTakes) {
     EXPECT_EQ(needed(7), Index{6});
 }
 
+TEST_F(NeededLog, OutlastsNewerSnapshotsWhileAMemberInstallsTheFirst) {
+    compact_through(4);
+    write({two});
+    (void)node.publish(6);
+    write({two});
+    EXPECT_EQ(needed(100), Index{6});
+    (void)node.publish(8);  // as for a disk that is short
+    EXPECT_EQ(needed(100), Index{8});
+}
+
 TEST_F(NeededLog, IsNotKeptForAnAbsentMemberThatNeedsASnapshotAnyway) {
     compact_through(4);
     pass_heartbeats(heartbeats_of_absence, {two});
