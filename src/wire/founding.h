@@ -38,6 +38,9 @@ struct LogIdentity {
     // The receiver's commit index at which the sender found the two logs contradictory, if it did.
     Index contradicted_at{};
     Epoch newest_committed{};  // It is set only if that is not `newest`.
+    // Set while the committed log ends with no-ops: two histories may have the same one behind different
+    // writes.
+    raft::EntryId before_no_ops{};
 
     friend bool operator==(const LogIdentity&, const LogIdentity&) = default;
 };

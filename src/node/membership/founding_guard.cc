@@ -36,10 +36,13 @@ bool differs_in_committed_epoch(std::span<const wire::Epoch> own, Index commit, 
 
 // Finds a history whose own writes are so few that they end before an epoch of this one.
 bool ends_beside_epoch(std::span<const wire::Epoch> own, Index commit, const wire::LogIdentity& other) {
-    return other.commit_term > Term{} && std::ranges::any_of(own, [&](const wire::Epoch& epoch) {
-               return epoch.index <= commit && other.commit > epoch.preceding.index &&
-                      other.commit_term <= epoch.preceding.term;
-           });
+    const auto lies_beside_epoch = [&](raft::EntryId entry) {
+        return entry.term > Term{} && std::ranges::any_of(own, [&](const wire::Epoch& epoch) {
+                   return epoch.index <= commit && entry.index > epoch.preceding.index &&
+                          entry.term <= epoch.preceding.term;
+               });
+    };
+    return lies_beside_epoch({other.commit_term, other.commit}) || lies_beside_epoch(other.before_no_ops);
 }
 
 // A follower that lacks an epoch sends only these, and must be heard so that it can catch up.
@@ -126,7 +129,8 @@ wire::LogIdentity FoundingGuard::identity() const {
             .commit = commit,
             .newest = epochs_.back(),
             .commit_term = commit_term,
-            .newest_committed = has_both ? *std::prev(uncommitted) : wire::Epoch{}};
+            .newest_committed = has_both ? *std::prev(uncommitted) : wire::Epoch{},
+            .before_no_ops = commit == last_no_op_.index ? before_no_ops_ : raft::EntryId{}};
 }
 
 std::optional<wire::LogIdentity> FoundingGuard::identity_for(NodeId receiver,
@@ -187,7 +191,8 @@ bool FoundingGuard::continues_history(const raft::WitnessRecord& record,
     return !difference || *difference > own.commit;
 }
 
-// A no-op hides the writes before it from ends_beside_epoch(), until the epoch behind it commits.
+// A no-op hides the writes before it from ends_beside_epoch(), unless the sender names the last of them. It
+// cannot after a start from a snapshot that ends with the no-op, and releases before 0.32.3 never do.
 bool FoundingGuard::differs_at_commit_of(const wire::LogIdentity& other) const {
     if (other.commit > replica_.core.commit() || other.commit_term == Term{}) return false;
     const bool shares_founding = !epochs().empty() && other.founding == epochs_.front();

@@ -28,14 +28,18 @@ void fields(auto& io, Of<LogIdentity> auto& log) {
     io("epoch_id", log.newest.id);
     io("epoch_index", log.newest.index);
     io("is_current", log.is_current);
-    const bool has_older_epoch = log.newest_committed.id != 0;
-    if (!io.rare(log.commit_term > Term{} || log.contradicted_at > Index{} || has_older_epoch)) return;
+    const bool ends_with_no_op = log.before_no_ops.index > Index{};
+    const bool has_later_fields = log.newest_committed.id != 0 || ends_with_no_op;
+    if (!io.rare(log.commit_term > Term{} || log.contradicted_at > Index{} || has_later_fields)) return;
     io("commit_term", log.commit_term);
-    if (!io.rare(log.contradicted_at > Index{} || has_older_epoch)) return;
+    if (!io.rare(log.contradicted_at > Index{} || has_later_fields)) return;
     io("contradicted_at", log.contradicted_at);
-    if (!io.rare(has_older_epoch)) return;
+    if (!io.rare(has_later_fields)) return;
     io("committed_epoch_id", log.newest_committed.id);
     io("committed_epoch_index", log.newest_committed.index);
+    if (!io.rare(ends_with_no_op)) return;
+    io("before_no_ops_term", log.before_no_ops.term);
+    io("before_no_ops_index", log.before_no_ops.index);
 }
 
 // Releases 0.21, 0.24 and 0.25 have put fields before the LogIdentity, which frames of earlier releases lack.

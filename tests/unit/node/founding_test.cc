@@ -181,6 +181,31 @@ TEST_F(Founding, ANoOpDoesNotHideAForeignWrite) {
     EXPECT_EQ(node.health(), Health::split);
 }
 
+// Both sides have elected a leader in the same term, whose no-op has the same index.
+TEST_F(Founding, TheSameNoOpDoesNotHideAForeignWrite) {
+    cluster.elect(1);
+    ASSERT_EQ(write(1, "shared"), Code::ok);
+    Node& node = cluster.node(1);
+    const raft::EntryId shared{node.core().role().term, node.core().commit()};
+    change_leader(1, 2, 1);
+    ASSERT_EQ(write(1, "own"), Code::ok);
+    const auto names_shared = [&](const std::string& frame) {
+        return wire::decode_peer_frame(frame)->header.log->before_no_ops == shared;
+    };
+    EXPECT_TRUE(std::ranges::any_of(cluster.sent<raft::Message>(3), names_shared));
+
+    const wire::LogIdentity log{.founding = founding_at(1),
+                                .commit = shared.index + 2,
+                                .newest = founding_at(1),
+                                .commit_term = node.core().role().term,
+                                .before_no_ops = {shared.term, shared.index + 1}};
+    const wire::PeerHeader header{
+        .cluster = cluster.cluster(), .from = NodeId{3}, .to = NodeId{1}, .log = log};
+    node.peer_frame(cluster.now(), wire::encode_peer_frame(header, wire::Greeting{.name = "n3"}));
+    node.turn(cluster.now());
+    EXPECT_EQ(node.health(), Health::split);
+}
+
 TEST_F(Founding, EachLeaderBeginsOneEpoch) {
     cluster.elect(1);
     for (const int node : {2, 3}) {
