@@ -31,7 +31,10 @@ std::optional<Index> log_needed_after(const State& state, Index absent_min) {
     std::optional<Index> lowest;
     for (const Progress& follower : state.leadership->followers) {
         const bool gets_snapshot = follower.mode() == Mode::snapshot;
-        const Instant active = gets_snapshot ? follower.activity.answered : follower.activity.advanced;
+        // A member that has just started or returned has not had the time to advance yet.
+        const Instant waits_since = follower.activity.stall.since();
+        const Instant advanced = waits_since != never ? waits_since : follower.activity.advanced;
+        const Instant active = gets_snapshot ? follower.activity.answered : advanced;
         Index position = follower.mode() == Mode::probe ? follower.next() - 1 : follower.match();
         if (gets_snapshot) position = std::max(follower.activity.first_offered, state.log_start.index);
         const bool is_absent = follower.is_lost() || active < lately;

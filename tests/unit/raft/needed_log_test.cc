@@ -71,6 +71,15 @@ TEST_F(Leading, KeepsTheLogFromTheProbeOfAMemberThatHasAcknowledgedNothing) {
     EXPECT_EQ(node.core().log_needed_after(Index{1}), Index{1});
 }
 
+TEST_F(Leading, KeepsTheLogForAMemberThatAnswersUntilItsFirstSyncIsOverdue) {
+    node.become_leader();
+    node.acknowledge(two, 2);
+    pass_heartbeats(2, {two, three});
+    EXPECT_EQ(node.core().log_needed_after(Index{100}), Index{1});
+    pass_heartbeats(heartbeats_of_absence, {two, three});
+    EXPECT_NE(node.core().log_needed_after(Index{100}), Index{1});
+}
+
 TEST(NeededLogBesideWitness, IsNotKeptForTheWitness) {
     Subject node({.log = {1}, .witness = three});
     node.become_leader();
