@@ -62,9 +62,11 @@ bool is_link_full(const State& state, const Progress& follower) {
                activity.timed_since + heartbeats_of_silence * state.config.heartbeat_interval;
 }
 
-// A member that returns or joins begins with any lag, which says nothing about its speed.
+// A member that returns or joins begins with any lag, which says nothing about its speed. After a stall,
+// however, its own disk has caused the lag, and what it misses in a round can take it many seconds.
 bool is_held_back_by_window(const State& state, const Progress& follower, std::uint64_t acknowledged_bytes) {
-    if (follower.health() != Health::current && follower.health() != Health::lagging) return false;
+    const bool has_kept_up = follower.health() == Health::current || follower.health() == Health::lagging;
+    if (!has_kept_up && !follower.activity.has_failed_by_stall) return false;
     // Large entries leave a part of the window unused.
     return follower.next() <= state.commit &&
            follower.bytes_in_flight() + acknowledged_bytes >= state.config.follower_window_bytes / 2;
@@ -89,7 +91,7 @@ void note_heartbeat_reply(State& state, Progress& follower, const HeartbeatReply
     const bool has_left_link = reply.last > follower.match() && follower.reported_last() <= follower.match();
     if (has_left_link) activity.stall.advanced();  // From now on, the entry waits for the disk.
     if (reply.round >= activity.timed_round && had_stalled(state, activity.stall, activity.timed_since))
-        activity.is_stalled = true;
+        activity.is_stalled = activity.has_failed_by_stall = true;
 }
 
 void note_advance(State& state, Progress& follower, std::uint64_t bytes) {
@@ -149,6 +151,7 @@ void update_health(State& state) {
             activity.tracker.update({.now = state.now, .has_failed = is_unheard}, round_max(state));
             continue;
         }
+        if (is_unheard) activity.has_failed_by_stall = false;
         // A silent member gets the whole time for its next sync once it answers again.
         activity.stall.update(state.now, follower.match() < last && !is_unheard);
         time_heartbeats(state, follower);

@@ -44,6 +44,7 @@ struct Activity {
     std::uint64_t delivered_bytes = 0;  // Counts acknowledged entries, and parts of snapshots.
     StallTimer stall{};
     bool is_stalled = false;
+    bool has_failed_by_stall = false;  // Its latest failure was a stall, and not silence.
     // Other large frames are on the link, in either direction, until this round of heartbeats is answered.
     std::uint64_t other_bytes = 0;
     std::uint64_t other_bytes_round = 0;

@@ -240,6 +240,33 @@ TEST_F(SlowDisk, IsNotInferredFromTheLagOfAMemberThatReturns) {
     EXPECT_FALSE(three_waits());
 }
 
+class StalledDisk : public SlowDisk {
+  protected:
+    // Node 3 has received what its window holds, and stores none of it.
+    StalledDisk() {
+        for (int entry = 0; entry < 20; ++entry)
+            write({two}, 1'000'000);
+        pass_heartbeats(2 * timeout_max / heartbeat, {two, three}, Index{10});
+        EXPECT_EQ(health(three), Health::failed);
+    }
+};
+
+TEST_F(StalledDisk, SetsThePaceAsSoonAsItWorksAgain) {
+    node.acknowledge(three, 3);
+    ASSERT_EQ(health(three), Health::returning);
+    EXPECT_TRUE(three_waits());
+}
+
+TEST_F(StalledDisk, IsForgottenOnceTheMemberHasDied) {
+    node.lose(three);
+    write({two});
+    node.acknowledge(three, 3);
+    write({two});
+    node.acknowledge(three, 4);
+    ASSERT_EQ(health(three), Health::returning);
+    EXPECT_FALSE(three_waits());
+}
+
 TEST(FailureDetectorWhileProbing, EachStepBackIsProgress) {
     Subject node({.log = {1, 2, 3, 4}});
     node.become_leader();
