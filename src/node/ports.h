@@ -109,7 +109,7 @@ class Disk {
 
     // The two steps of disk/purge.h. Later entries go into files that hold no earlier ones.
     virtual void begin_purge() {}
-    // Drops the log that the current snapshot covers, and removes all files from before begin_purge().
+    // Drops the log from before begin_purge(), which the current snapshot covers, and removes its files.
     // Reported to Node::purged(). Once that is complete, the next start has `number` as Boot::purged.
     virtual void finish_purge(std::uint64_t /*number*/) {}
 

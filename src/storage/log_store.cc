@@ -89,6 +89,7 @@ struct LogStore::State {
     std::string record_;
     std::uint64_t syncs_ = 0;
     std::uint64_t first_purged_segment_ = 0;  // The last begin_purge() has begun this one.
+    Index last_before_purge_;                 // The log ended here then.
     bool failed_ = false;
 };
 
@@ -251,6 +252,7 @@ Result<void> LogStore::State::begin_purge() {
     rocks_->segments.give_up_spares();
     if (auto begun = begin_segment(); !begun.ok()) return begun;
     first_purged_segment_ = rocks_->segments.end().segment;
+    last_before_purge_ = end_.id.index;
     failed_ = false;
     return {};
 }
@@ -258,7 +260,9 @@ Result<void> LogStore::State::begin_purge() {
 Result<LogStore::Purged> LogStore::State::finish_purge() {
     KV_CHECK(!failed_ && snapshot_, "a purge that cannot succeed");
     failed_ = true;
-    if (const Index last = snapshot_->last.index; last > start_.previous.index) {
+    // Later entries stay for a follower that is behind.
+    if (const Index last = std::min(snapshot_->last.index, last_before_purge_);
+        last > start_.previous.index) {
         auto start = end_at(last);
         if (!start.ok()) return start.error();
         drop(last, *start);

@@ -215,6 +215,23 @@ TEST_F(WalTest, RandomHistoriesAgreeWithAList) {
     }
 }
 
+TEST_F(WalTest, APurgeRemovesTheEarlierEntriesAndKeepsTheLaterOnes) {
+    upgrade();
+    write(3, 100);
+    ASSERT_TRUE(opened_->store->begin_purge().ok());
+    write(3, 100);
+    publish(6, 0);
+    Result<LogStore::Purged> purged = LogStore::Purged{};
+    // RocksDB lets go of a segment on a thread of its own.
+    for (int round = 0; round < 100'000 && purged.ok() && !purged->is_complete; ++round)
+        purged = opened_->store->finish_purge();
+    ASSERT_TRUE(purged.ok() && purged->is_complete);
+    EXPECT_EQ(purged->log_start.index, Index{3});
+    EXPECT_EQ(files(".wal", log_.at(2).data.view()).size(), 0);
+    reopen();
+    expect_log_from(4);
+}
+
 TEST_F(WalTest, ASegmentIsRecycledAndItsOldEntriesStayGone) {
     upgrade();
     write(1, 100'000);

@@ -9,6 +9,8 @@ namespace kvbus::node {
 namespace {
 
 constexpr Duration purge_retry_interval = std::chrono::milliseconds{100};
+// Writers slow down for a member that is behind, so it rarely needs as long.
+constexpr Duration reader_wait_max = std::chrono::seconds{30};
 
 }  // namespace
 
@@ -24,6 +26,7 @@ void Purge::turn(Instant now) {
         disk_.keep_spares(false);
         disk_.begin_purge();
         log_end_ = replica_.core.status().last;
+        awaits_readers_until_ = now + reader_wait_max;
         step_ = Step::awaits_snapshot;
     }
     // A new leader may have truncated the log.
@@ -33,8 +36,19 @@ void Purge::turn(Instant now) {
     if (retry_at_ != never && now < retry_at_) return;
     retry_at_ = never;
     if (!has_snapshot) return;
+    if (now < awaits_readers_until_ && has_reader()) {
+        retry_at_ = now + purge_retry_interval;
+        return;
+    }
     disk_.finish_purge(number_);
     step_ = Step::awaits_disk;
+}
+
+// Without the earlier files, a follower that still reads them would need a snapshot, and would fall far
+// behind. The wait does not delay the erasure as a whole, which that follower has to complete too.
+bool Purge::has_reader() const {
+    if (!replica_.leads()) return false;
+    return replica_.core.log_needed_after(/*absent_min=*/log_end_).value_or(log_end_) < log_end_;
 }
 
 void Purge::finished(Instant now, const PurgeReport& report) {

@@ -36,6 +36,8 @@ class Purge {
         awaits_disk,
     };
 
+    [[nodiscard]] bool has_reader() const;
+
     const Config& config_;
     const Replica& replica_;
     Disk& disk_;
@@ -45,6 +47,7 @@ class Purge {
     std::uint64_t number_ = 0;  // Of the purge in progress.
     Index log_end_;             // The last entry of the earlier files.
     Instant retry_at_ = never;
+    Instant awaits_readers_until_{};
 };
 
 }  // namespace kvbus::node

@@ -191,6 +191,25 @@ TEST_F(Purges, ReplaceTheLogAtOnceAndTheSnapshotAfterTheCompaction) {
     }
 }
 
+TEST_F(Purges, OfALeaderWaitForAFollowerThatStillReadsTheLog) {
+    cluster.disk(3).held = true;
+    write(machine::Erase{{{"a"}}});
+    cluster.advance(milliseconds{500});
+    EXPECT_FALSE(log_has_secret(2));
+    EXPECT_TRUE(log_has_secret(1));
+    cluster.disk(3).held = false;
+    cluster.advance(milliseconds{200});
+    EXPECT_FALSE(log_has_secret(1) || log_has_secret(3));
+    EXPECT_TRUE(cluster.disk(3).loaded.empty());
+}
+
+TEST_F(Purges, OfALeaderDoNotWaitForAFollowerWhoseDiskHasStopped) {
+    cluster.disk(3).held = true;
+    write(machine::Erase{{{"a"}}});
+    cluster.advance(std::chrono::seconds{6});
+    EXPECT_FALSE(log_has_secret(1));
+}
+
 TEST_F(Purges, BindAMemberThatWasAwayAndSurviveACrash) {
     cut_off(3);
     cluster.disk(2).purges_to_repeat = 1000;
