@@ -1,7 +1,7 @@
 // The disk of a running node: a thread that owns the log store, so that no sync ever blocks the loop, and one
 // that owns the chunks of snapshots, so that they never hold up a sync of the log.
 //
-// Group commit without timers: the thread takes up to 2 MiB of what was submitted, stores it with one sync,
+// Group commit without timers: the thread takes up to 4 MiB of what was submitted, stores it with one sync,
 // reports it with one wake-up, and meanwhile the next batch gathers. A write costs the loop at most one futex
 // wake, and the thread one futex wait, one synced write of the WAL, one write of the durable mark, and at
 // most one write to the eventfd.

@@ -18,8 +18,10 @@ class Reserve;
 
 class SegmentWriter {
   public:
-    // Whole pages are written, so that the kernel reads nothing first.
-    struct alignas(page_bytes) Buffer : std::array<char, 2 << 20> {};
+    // Whole pages are written, so that the kernel reads nothing first. The size bounds what one sync stores:
+    // a disk with slow flushes needs it large, and one that writes 10 MB/s must finish it well within a
+    // second.
+    struct alignas(page_bytes) Buffer : std::array<char, 4 << 20> {};
 
     // Begins at the start of the file, which is made if it is missing. On a full disk its space comes from
     // `reserve`. Errors, of all functions: no_space, io.

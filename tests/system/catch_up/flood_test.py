@@ -65,7 +65,7 @@ class EndlessFlood(FloodCase):
 
 class SlowFollower(SlowDisks, FloodCase):
     def test_a_member_that_never_failed_keeps_up_with_a_slow_disk(self):
-        """With syncs of 250 ms, it stores at most 8 MB a second."""
+        """With syncs of 250 ms, it stores at most 16 MB a second."""
         self.start_cluster(names=names_of(3))
         self.delay_syncs(self.follower, 250)
         self.assert_follower_keeps_up(BulkWriter(self, self.leading, keys=BACKLOG_PUTS, rate=6 * BACKLOG_PUTS), 2 * BACKLOG_PUTS)
