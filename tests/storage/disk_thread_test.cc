@@ -54,7 +54,7 @@ TEST_F(DiskThreadTest, WhatGathersDuringASyncSharesTheNext) {
 
 class DiskThreadBacklog : public DiskThreadFixture {
   protected:
-    // Six writes of 900 kB gather during the sync of a first one.
+    // Six writes of 1.8 MB gather during the sync of a first one.
     void gather() {
         sync_gate::hold();
         submit(1, 1);
@@ -62,7 +62,7 @@ class DiskThreadBacklog : public DiskThreadFixture {
         for (std::uint64_t n = 2; n <= 7; ++n) {
             raft::Write write = append(n, n, 1, n - 1);
             write.id = raft::WriteId{n};
-            write.append.front().data = Blob::copy_of(std::string(900'000, 'v'));
+            write.append.front().data = Blob::copy_of(std::string(1'800'000, 'v'));
             disk_->submit(std::move(write));
         }
     }
