@@ -41,6 +41,7 @@ struct Activity {
     Instant answered;  // The last reply to a heartbeat or to entries arrived then.
     Instant advanced = Instant::min();
     Index first_offered{};              // The end of the first snapshot that was offered in Mode::snapshot.
+    int newer_offers = 0;               // The leader has taken so many snapshots since.
     std::uint64_t delivered_bytes = 0;  // Counts acknowledged entries, and parts of snapshots.
     StallTimer stall{};
     bool is_stalled = false;

@@ -6,12 +6,24 @@
 #include "raft/reconfiguration.h"
 
 namespace kvbus::raft {
+namespace {
+
+// A follower may answer for ever without finishing, as for lack of space, and must not pin the log.
+void note_newer_offer(Activity& activity, Index offered) {
+    constexpr int newer_offers_max = 8;
+    if (++activity.newer_offers < newer_offers_max) return;
+    activity.first_offered = offered;
+    activity.newer_offers = 0;
+}
+
+}  // namespace
 
 void wait_for_snapshot(State& state, Progress& follower) {
     sometimes(Sometimes::snapshot_offered);
     follower.wait_for_snapshot();
     offer_snapshot(state, follower);
     follower.activity.first_offered = state.snapshot->last.index;
+    follower.activity.newer_offers = 0;
 }
 
 // Also what it installed itself is held by this node, and whoever took it may be gone for good.
@@ -49,12 +61,15 @@ void compact(State& state, const SnapshotMeta& snapshot, EntryId log_start) {
     if (state.snapshot && snapshot.last.index < state.snapshot->last.index) return;  // installed meanwhile
     KV_CHECK(log_start.index <= snapshot.last.index && snapshot.last.index <= state.applied,
              "a snapshot covers what is gone from the log, and nothing that was not applied");
+    const bool is_newer = !state.snapshot || snapshot.last.index > state.snapshot->last.index;
     state.snapshot = snapshot;
     if (log_start.index > state.log_start.index) state.log_start = log_start;
     if (!state.leadership) return;
-    const auto waits = [](const Progress& follower) { return follower.mode() == Mode::snapshot; };
-    if (std::ranges::any_of(state.leadership->followers, waits))
+    for (Progress& follower : state.leadership->followers) {
+        if (follower.mode() != Mode::snapshot) continue;
         sometimes(Sometimes::newer_snapshot_offered);  // with the next heartbeat
+        if (is_newer) note_newer_offer(follower.activity, snapshot.last.index);
+    }
 }
 
 // "If existing log entry has same index and term as snapshot's last included entry, retain log entries

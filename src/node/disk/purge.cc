@@ -9,8 +9,8 @@ namespace kvbus::node {
 namespace {
 
 constexpr Duration purge_retry_interval = std::chrono::milliseconds{100};
-// Writers slow down for a member that is behind, so it rarely needs as long.
-constexpr Duration reader_wait_max = std::chrono::seconds{30};
+// Writers slow down for a member that is behind, so it rarely needs as long. kvctl waits for 30 s.
+constexpr Duration reader_wait_max = std::chrono::seconds{20};
 
 }  // namespace
 
@@ -26,7 +26,8 @@ void Purge::turn(Instant now) {
         disk_.keep_spares(false);
         disk_.begin_purge();
         log_end_ = replica_.core.status().last;
-        awaits_readers_until_ = now + reader_wait_max;
+        // A further erasure does not extend the wait of one that is incomplete.
+        awaits_readers_until_ = std::min(awaits_readers_until_, now + reader_wait_max);
         step_ = Step::awaits_snapshot;
     }
     // A new leader may have truncated the log.
@@ -59,6 +60,7 @@ void Purge::finished(Instant now, const PurgeReport& report) {
         return;
     }
     step_ = Step::idle;
+    awaits_readers_until_ = never;
     purged_ = number_;
     log_info("member " + config_.name + " has replaced its log and its snapshot after an erasure");
 }

@@ -47,7 +47,7 @@ class Purge {
     std::uint64_t number_ = 0;  // Of the purge in progress.
     Index log_end_;             // The last entry of the earlier files.
     Instant retry_at_ = never;
-    Instant awaits_readers_until_{};
+    Instant awaits_readers_until_ = never;
 };
 
 }  // namespace kvbus::node

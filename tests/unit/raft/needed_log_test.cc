@@ -59,6 +59,16 @@ TEST_F(NeededLog, OutlastsNewerSnapshotsWhileAMemberInstallsTheFirst) {
     EXPECT_EQ(needed(100), Index{8});
 }
 
+TEST_F(NeededLog, IsGivenUpAfterEightNewerSnapshots) {
+    compact_through(4);
+    for (int snapshot = 1; snapshot <= 8; ++snapshot) {
+        EXPECT_EQ(needed(100), Index{6});
+        write({two});
+        (void)node.publish(6);
+    }
+    EXPECT_EQ(needed(100), node.status().last);
+}
+
 TEST_F(NeededLog, IsNotKeptForAnAbsentMemberThatNeedsASnapshotAnyway) {
     compact_through(4);
     pass_heartbeats(heartbeats_of_absence, {two});
