@@ -50,6 +50,15 @@ std::string sha256(std::string_view bytes, const std::function<void(std::uint64_
     return hash;
 }
 
+std::string hmac_sha256(std::string_view key, std::string_view text) {
+    crypto_auth_hmacsha256_state state;
+    crypto_auth_hmacsha256_init(&state, raw(key), key.size());
+    crypto_auth_hmacsha256_update(&state, raw(text), text.size());
+    std::string code(crypto_auth_hmacsha256_BYTES, '\0');
+    crypto_auth_hmacsha256_final(&state, raw(code));
+    return code;
+}
+
 std::optional<std::string> stretch_password(std::string_view password, std::string_view salt,
                                             std::uint32_t memory_kib, std::uint32_t passes,
                                             std::size_t bytes) {

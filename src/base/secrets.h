@@ -19,6 +19,8 @@ namespace kvbus {
 [[nodiscard]] std::string sha256(std::string_view bytes,
                                  const std::function<void(std::uint64_t)>& progress = {});
 
+[[nodiscard]] std::string hmac_sha256(std::string_view key, std::string_view text);
+
 // Computes Argon2id with a salt of 16 bytes. Returns nothing if memory runs out.
 [[nodiscard]] std::optional<std::string> stretch_password(std::string_view password, std::string_view salt,
                                                           std::uint32_t memory_kib, std::uint32_t passes,

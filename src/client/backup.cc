@@ -36,22 +36,31 @@ Result<void> verify_chunks(wire::BackupReader& reader) {
 
 class Download {
   public:
-    Download(Client& client, client::PartFile file, client::Staleness staleness, BackupOptions options)
-        : client_(client), staleness_(staleness), file_(std::move(file)), options_(std::move(options)) {}
+    Download(Client& client, client::Staleness staleness, BackupOptions options)
+        : client_(client), staleness_(staleness), options_(std::move(options)) {}
 
-    Result<BackupInfo> run() {
+    Result<void> stream(Index at_least, const client::BackupSink& sink) {
+        sink_ = sink;
+        const Result<void> begun = begin(at_least);
+        return begun ? fetch_chunks() : begun;
+    }
+
+    Result<BackupInfo> save(client::PartFile& file) {
+        sink_ = {[&](const wire::BackupHead&) { return file.truncate(0); },
+                 [&](std::string_view bytes) { return file.append(bytes); }};
+        part_path_ = file.part_path();
         const Result<bool> resumed = resume();
         if (!resumed.ok()) return resumed.error();
-        if (auto ready = *resumed ? file_.truncate(bytes_) : begin(); !ready.ok()) return ready.error();
+        if (auto ready = *resumed ? file.truncate(bytes_) : begin({}); !ready.ok()) return ready.error();
         if (auto fetched = fetch_chunks(); !fetched.ok()) return fetched.error();
-        return finish();
+        return finish(file);
     }
 
   private:
     // Resumes after the intact part of an earlier file. Returns false without one, or if no node has the
     // rest.
     Result<bool> resume() {
-        std::ifstream in(file_.part_path(), std::ios::binary);
+        std::ifstream in(part_path_, std::ios::binary);
         wire::BackupReader reader(in);
         auto head = reader.head();
         if (!head.ok()) return false;
@@ -67,10 +76,10 @@ class Download {
         const BackupInfo info = wire::info_of(head_);
         const std::string snapshot = "the snapshot of revision " + std::to_string(info.revision.value);
         if (*resumable) {
-            notify(file_.part_path() + ": goes on with " + snapshot + " at byte " +
-                   std::to_string(plain_bytes_) + " of " + std::to_string(info.bytes));
+            notify(part_path_ + ": goes on with " + snapshot + " at byte " + std::to_string(plain_bytes_) +
+                   " of " + std::to_string(info.bytes));
         } else {
-            notify(file_.part_path() + ": begins anew, since no endpoint has " + snapshot + " any more");
+            notify(part_path_ + ": begins anew, since no endpoint has " + snapshot + " any more");
         }
         return resumable;
     }
@@ -91,12 +100,12 @@ class Download {
         return error;
     }
 
-    Result<void> begin() {
+    Result<void> begin(Index at_least) {
         std::optional<Index> local;
         Result<void> taken;
         for (const std::string& endpoint : options_.endpoints) {
             holder_ = endpoint;
-            taken = take_snapshot({});
+            taken = take_snapshot(at_least);
             if (taken.ok() || taken.error().code == Code::closed) break;
         }
         if (!taken.ok() && taken.error().code != Code::closed && staleness_ != client::Staleness::never)
@@ -109,7 +118,7 @@ class Download {
                    ", which may be behind; compare it with the other members that are left. "
                    "A forced new cluster also keeps the last writes in its log");
         chunks_ = bytes_ = 0;
-        if (auto emptied = file_.truncate(0); !emptied.ok()) return emptied;
+        if (auto begun = sink_.begin(head_); !begun.ok()) return begun;
         const std::string head = wire::encode_backup_head(head_);
         plain_bytes_ = head.size();
         return append(head);
@@ -182,14 +191,14 @@ class Download {
     }
 
     // A restore will read the file, so the file itself is verified before it gets its name.
-    Result<BackupInfo> finish() {
-        std::ifstream in(file_.part_path(), std::ios::binary);
+    Result<BackupInfo> finish(client::PartFile& file) {
+        std::ifstream in(part_path_, std::ios::binary);
         wire::BackupReader reader(in);
         const auto head = reader.head();
         if (!head.ok()) return head.error();
         if (auto intact = verify_chunks(reader); !intact.ok())
-            return Error{intact.error().code, file_.part_path() + ": " + intact.error().message};
-        if (auto finished = file_.finish(); !finished.ok()) return finished.error();
+            return Error{intact.error().code, part_path_ + ": " + intact.error().message};
+        if (auto finished = file.finish(); !finished.ok()) return finished.error();
         return wire::info_of(*head, reader.offset());
     }
 
@@ -208,14 +217,14 @@ class Download {
 
     Result<void> append(std::string_view bytes) {
         bytes_ += bytes.size();
-        return file_.append(bytes);
+        return sink_.append(bytes);
     }
     void notify(const std::string& message) const {
         if (options_.notice) options_.notice(message);
     }
     [[nodiscard]] bool is_cancelled() const { return options_.cancelled && options_.cancelled(); }
     [[nodiscard]] std::string remedy() const {
-        return "; the same command goes on with " + file_.part_path();
+        return part_path_.empty() ? "" : "; the same command goes on with " + part_path_;
     }
     [[nodiscard]] Error interrupted() const {
         return {Code::closed,
@@ -225,7 +234,8 @@ class Download {
 
     Client& client_;
     client::Staleness staleness_;
-    client::PartFile file_;
+    client::BackupSink sink_;
+    std::string part_path_;  // empty without a file
     BackupOptions options_;
     std::string holder_;  // the endpoint of the node that has the snapshot
     wire::BackupHead head_;
@@ -263,7 +273,14 @@ Result<BackupInfo> client::save_backup(Client& client, const std::string& path, 
         if (auto valid = impl.check_endpoint(endpoint); !valid.ok()) return valid.error();
     auto file = client::PartFile::open(path, options.overwrite);
     if (!file.ok()) return file.error();
-    return Download(client, std::move(*file), staleness, std::move(options)).run();
+    return Download(client, staleness, std::move(options)).save(*file);
+}
+
+Result<void> client::stream_backup(Client& client, Index at_least, const BackupSink& sink,
+                                   BackupOptions options) {
+    for (const std::string& endpoint : options.endpoints)
+        if (auto valid = Client::Impl::of(client).check_endpoint(endpoint); !valid.ok()) return valid;
+    return Download(client, Staleness::never, std::move(options)).stream(at_least, sink);
 }
 
 }  // namespace kvbus

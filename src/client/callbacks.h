@@ -26,12 +26,13 @@ using OnUsage = std::function<void(Result<UsagePart>)>;
 using OnTimeline = std::function<void(Result<wire::Timeline>)>;
 using OnDiskHistory = std::function<void(Result<wire::DiskHistoryReply>)>;
 using OnDatabasePiece = std::function<void(Result<wire::DatabasePiece>)>;
+using OnLogPiece = std::function<void(Result<wire::LogPiece>)>;
 using Callback =
     std::variant<Client::OnPut, Client::OnGet, Client::OnRemove, Client::OnAppend, Client::OnIncrement,
                  Client::OnTxn, Client::OnLease, Client::OnDone, Client::OnLeaseStatus, Client::OnLeases,
                  Client::OnStatus, Client::OnMembers, Client::OnCampaign, Client::OnSnapshot,
                  Client::OnSnapshotChunk, OnWatchAnswer, Client::OnAuth, OnLogin, OnConnections, OnSettings,
-                 OnUsage, OnNodeStatus, OnTimeline, OnDiskHistory, OnDatabasePiece, OnRoster>;
+                 OnUsage, OnNodeStatus, OnTimeline, OnDiskHistory, OnDatabasePiece, OnRoster, OnLogPiece>;
 
 // Calls it with the error, or with the reply in the form that the interface promises.
 void deliver(Callback callback, Error error);

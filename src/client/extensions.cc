@@ -123,6 +123,21 @@ Result<wire::DatabasePiece> database_piece(Client& client, const std::string& en
     return Client::Impl::of(client).ask<wire::DatabasePiece>(request, {endpoint});
 }
 
+Result<wire::LogPiece> read_log(Client& client, const std::string& endpoint,
+                                const wire::LogRequest& request) {
+    if (!endpoint.empty())
+        if (const Result<void> valid = Client::Impl::of(client).check_endpoint(endpoint); !valid)
+            return valid.error();
+    return Client::Impl::of(client).ask<wire::LogPiece>(request, {endpoint});
+}
+
+Result<wire::NodeStatus> report_offsite(Client& client, const std::string& endpoint,
+                                        const wire::OffsiteReport& report, Duration timeout) {
+    if (const Result<void> valid = Client::Impl::of(client).check_endpoint(endpoint); !valid)
+        return valid.error();
+    return Client::Impl::of(client).ask<wire::NodeStatus>(report, {endpoint, timeout});
+}
+
 void close_database(Client& client, const std::string& endpoint, std::uint64_t file) {
     Client::Impl::of(client).submit(wire::DatabaseRequest{.file = file, .closes = true},
                                     OnDatabasePiece([](const Result<wire::DatabasePiece>&) {}), {endpoint});

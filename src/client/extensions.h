@@ -18,6 +18,7 @@
 #include "client/password_proof.h"
 #include "client/roster.h"
 #include "client/watch_place.h"
+#include "wire/backup.h"
 #include "wire/client_frames.h"
 
 namespace kvbus::client {
@@ -43,6 +44,19 @@ void read_locally(Client& client);
 enum class Staleness : std::uint8_t { never, as_last_resort };
 [[nodiscard]] Result<BackupInfo> save_backup(Client& client, const std::string& path, Staleness staleness,
                                              BackupOptions options);
+// The same without a file. `begin` gets the head, and `append` all bytes, also those of the head. A snapshot
+// with the entry `at_least` will do; without one, the backup has every acknowledged write.
+struct BackupSink {
+    std::function<Result<void>(const wire::BackupHead&)> begin;
+    std::function<Result<void>(std::string_view)> append;
+};
+[[nodiscard]] Result<void> stream_backup(Client& client, Index at_least, const BackupSink& sink,
+                                         BackupOptions options);
+// Without an endpoint, the client chooses a node.
+[[nodiscard]] Result<wire::LogPiece> read_log(Client& client, const std::string& endpoint,
+                                              const wire::LogRequest& request);
+[[nodiscard]] Result<wire::NodeStatus> report_offsite(Client& client, const std::string& endpoint,
+                                                      const wire::OffsiteReport& report, Duration timeout);
 // Returns the status of the node that has applied the most, or nothing if any of them has a leader.
 [[nodiscard]] std::optional<EndpointStatus> newest_without_leader(Client& client,
                                                                   const std::vector<std::string>& endpoints,

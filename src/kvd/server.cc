@@ -213,6 +213,8 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     if (!corrupt.ok()) return corrupt.error();
     const auto purged = read_purge_number(config);
     if (!purged.ok()) return purged.error();
+    const auto offsite_copies = storage::read_mark(config.data_dir, storage::Mark::offsite);
+    if (!offsite_copies.ok()) return offsite_copies.error();
     tell_memory_limit(config);
     warn_of_open_port(config);
     auto loop = bus::Loop::open(
@@ -235,10 +237,10 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     if (!joined.ok()) return joined.error();
     storage::Recovered& stored = recovered->recovered;
     history.start(config, stored.machine, is_restored || !(stored.last || stored.snapshot));
-    Result<void> ran =
-        run_node(config, line,
-                 {*recovered, std::move(*corrupt), *purged, **loop, **audit, archive->get(), history,
-                  published, stop_signal, reload_signal, heap, std::move(certificates)});
+    Result<void> ran = run_node(
+        config, line,
+        {*recovered, std::move(*corrupt), *purged, offsite_copies->value_or(""), **loop, **audit,
+         archive->get(), history, published, stop_signal, reload_signal, heap, std::move(certificates)});
     if (*archive && !(*archive)->close_within(std::chrono::seconds{5})) {
         loop->reset();
         stop_at_once({Code::io, "the disk of " + std::string(config.archive_dir) +

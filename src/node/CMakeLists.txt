@@ -12,7 +12,7 @@ kvbus_library(node SIMULATED
           membership/members.cc membership/newcomer.cc membership/clone_detector.cc membership/founding_guard.cc
           snapshots/database_files.cc snapshots/snapshots.cc snapshots/holder.cc snapshots/receiver.cc snapshots/taker.cc membership/bootstrap.cc
           memory/budget.cc memory/governor.cc leases/delegated_leases.cc leases/lease_times.cc
-          disk/governor.cc disk/purge.cc history/copier.cc preferred_leader.cc witnesses.cc
+          offsite/copies.cc offsite/log_reader.cc disk/governor.cc disk/purge.cc history/copier.cc preferred_leader.cc witnesses.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire kvbus_compression kvbus_bolt_writer)
 # kvctl replays an archive with it, and needs nothing else of a node.
 set_source_files_properties(apply.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -40,7 +40,8 @@ void apply_members(machine::Machine& machine, const raft::Entry& entry) {
 
 }  // namespace
 
-Result<void> apply_entry(machine::Machine& machine, const raft::Entry& entry, const OnOutcome& on_outcome) {
+Result<void> apply_entry(machine::Machine& machine, const raft::Entry& entry, const OnOutcome& on_outcome,
+                         Revision last_revision) {
     if (entry.type == raft::EntryType::membership) apply_members(machine, entry);
     if (entry.type != raft::EntryType::commands) return {};
     wire::BatchReader batch(entry.data.view());
@@ -62,6 +63,7 @@ Result<void> apply_entry(machine::Machine& machine, const raft::Entry& entry, co
             if (const auto key = key_of(command); !key.empty()) keys.push_back(key);
         machine.prefetch(keys);
         for (const auto& command : commands) {
+            if (last_revision && machine.revision() >= last_revision) return {};
             const auto outcome = machine.apply(command);
             if (on_outcome) on_outcome(command, outcome);
         }

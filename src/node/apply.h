@@ -14,8 +14,9 @@ namespace kvbus::node {
 // Called for each command of the entry, in order.
 using OnOutcome = std::function<void(const machine::Command&, const machine::Outcome&)>;
 
-// Damaged when the entry's bytes are no batch. Commands before the damage have been applied.
+// Damaged when the entry's bytes are no batch. Commands before the damage have been applied. An offline
+// replay may skip the commands after the one that reaches `last_revision`.
 Result<void> apply_entry(machine::Machine& machine, const raft::Entry& entry,
-                         const OnOutcome& on_outcome = {});
+                         const OnOutcome& on_outcome = {}, Revision last_revision = {});
 
 }  // namespace kvbus::node

@@ -168,6 +168,16 @@ void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Requ
             if (config.has_users()) audit.answered(asker, "snapshot save");
             reads.serve_read(std::move(asker), deadline, database);
         },
+        [&](wire::LogRequest& log) {
+            // An uploader begins with a request that names no entry.
+            if (config.has_users() && !log.after.index) audit.answered(asker, "offsite copy");
+            reads.serve_read(std::move(asker), deadline, log);
+        },
+        [&](wire::OffsiteReport& report) {
+            if (const Result<void> noted = offsite_copies.note(now, report); !noted)
+                return answers.error(asker, noted.error());
+            answers.reply(asker, wire::append_status_reply, status(now));
+        },
         [&](MemberChange& change) {
             // check_joiner() has restricted what a joiner may change.
             if (asker.route.key() == wire::joiner_socket) asker.by = machine::local_root;

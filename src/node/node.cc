@@ -55,6 +55,8 @@ Node::State::State(Config settings, Boot boot, Ports outside, Instant now)
       snapshots(config, replica, ports.disk, disk_governor, peers, answers,
                 boot.snapshot ? &*boot.snapshot : nullptr, boot.log_bytes),
       purge(config, replica, ports.disk, snapshots, boot.purged),
+      log_reader(replica, ports.disk, answers, now),
+      offsite_copies(ports.disk, boot.offsite_copies, now),
       started(now) {
     answers.on_denial(
         [this](const Asker& asker, Code code, std::string_view why) { audit.refused(asker, code, why); });
@@ -241,6 +243,7 @@ void Node::State::apply(Instant now, const raft::Entry& entry) {
     if (mutated(Mutant::state_differs_on_one_node)) differ_on_purpose(config.self, replica);
     health.verifier().applied(entry.id.index, machine.replica_hash());
     if (config.archive) config.archive(entry, machine.state_hash());
+    if (entry.type == raft::EntryType::commands) log_reader.state_changed(now);
     memory.applied(entry);
     snapshots.applied(entry, machine.keys_visited() - visited_before);
     if (entry.type == raft::EntryType::membership) membership.on_members_applied();
@@ -275,6 +278,7 @@ void Node::State::on_installed(Instant now) {
     alarms.set_state_dropped(false);
     replica.core.abstain(now, !alarms.is_trusted());
     ++counters.snapshots_installed;
+    log_reader.state_changed(now);
     health.verifier().installed(replica.applied.index, replica.machine.replica_hash());
     reads.on_state_replaced();
     disk_history.note_time(now, false);
@@ -414,6 +418,7 @@ bool Node::has_lost_state() const {
     return state_->snapshots.has_lost_state();
 }
 void Node::fetched(Instant now, const raft::LogFetch& fetch, std::vector<raft::Entry> entries) {
+    if (!fetch.follower) return state_->log_reader.fetched(now, fetch, entries);
     state_->replica.core.fetched(now, fetch, std::move(entries));
 }
 void Node::peer_lost(Instant now, NodeId peer) {

@@ -135,6 +135,7 @@ struct Boot {
     std::uint64_t log_bytes = 0;                       // of the entries after it, up to raft.base
     std::optional<std::string> corrupt{};  // how this node's state differed from the others', before
     std::uint64_t purged = 0;              // the number of the last complete purge: disk/purge.h
+    std::string offsite_copies{};
 };
 
 // The end of the log on a node's disk.

@@ -117,6 +117,9 @@ class Disk {
     // starts with next time: Boot::corrupt.
     virtual void mark_corrupt(std::optional<std::string> why) = 0;
 
+    // What the next process starts with: Boot::offsite_copies. It may be lost on a full disk.
+    virtual void mark_offsite_copies(std::string /*text*/) {}
+
     // Ends a machine that an installed one replaced, beside the loop: a large one takes long.
     virtual void dispose(machine::Machine machine) = 0;
 

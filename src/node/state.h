@@ -21,6 +21,8 @@
 #include "node/membership/newcomer.h"
 #include "node/memory/governor.h"
 #include "node/node.h"
+#include "node/offsite/copies.h"
+#include "node/offsite/log_reader.h"
 #include "node/preferred_leader.h"
 #include "node/promises.h"
 #include "node/refusal_log.h"
@@ -126,7 +128,10 @@ struct Node::State {
 
     Snapshots snapshots;
     Purge purge;
-    Reads reads{config, replica, alarms, restrictions, snapshots, logins, lease_times, answers, counters};
+    LogReader log_reader;
+    OffsiteCopies offsite_copies;
+    Reads reads{config,     replica, alarms,      restrictions, snapshots,
+                log_reader, logins,  lease_times, answers,      counters};
     MemoryGovernor memory{config, replica, ports, alarms, reads, answers};
     Writes writes{config,
                   replica,

@@ -80,6 +80,7 @@ wire::NodeStatus Node::State::status(Instant now) const {
     status.memory_bytes = machine.memory_bytes();
     status.level = machine.level().value;
     memory.add_figures(status);
+    offsite_copies.add_figures(now, status);
     if (snapshots.has_dropped_state()) status.applied = status.state_hash = 0;
 
     const Disk::Usage disk = ports.disk.usage();

@@ -360,6 +360,11 @@ std::vector<Entry> Core::unapplied() const {
     return state_->log.range(state_->applied + 1, last());
 }
 
+std::vector<Entry> Core::entries_in_memory(Index first, std::uint64_t bytes_max) const {
+    if (first <= state_->log.base().index || first > last()) return {};
+    return state_->log.slice(first, bytes_max, SIZE_MAX);
+}
+
 std::optional<Term> Core::term_of(Index index) const {
     return state_->log.term_of(index);
 }

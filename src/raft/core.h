@@ -213,6 +213,8 @@ class Core {
     [[nodiscard]] bool has_in_memory(EntryId entry) const;
     [[nodiscard]] std::optional<Term> term_of(Index index) const;  // nothing unless the entry is in memory
     [[nodiscard]] Instant quorum_heard() const;                    // when this leader last heard a quorum
+    // From `first` on, committed or not; none if that one is not in memory.
+    [[nodiscard]] std::vector<Entry> entries_in_memory(Index first, std::uint64_t bytes_max) const;
     [[nodiscard]] std::vector<Entry> unapplied() const;  // what take() has not handed out, committed or not
     [[nodiscard]] const Membership& membership() const;  // in effect: the last in the log
     [[nodiscard]] const Membership& applied_membership() const;  // as of what take() has handed out to apply

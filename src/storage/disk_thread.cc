@@ -75,6 +75,10 @@ void DiskThread::mark_corrupt(std::optional<std::string> why) {
     enqueue([&] { mark_ = CorruptMark{std::move(why)}; });
 }
 
+void DiskThread::mark_offsite_copies(std::string text) {
+    enqueue([&] { offsite_copies_ = std::move(text); });
+}
+
 void DiskThread::store(wire::SnapshotChunk chunk) {
     snapshots_->store(std::move(chunk));
 }
@@ -194,6 +198,7 @@ void DiskThread::take(Work& work) {
     work.upgrades = std::exchange(upgrades_, false);
     std::swap(work.fetches, fetches_);
     if (mark_) work.mark = std::exchange(mark_, std::nullopt);
+    if (offsite_copies_) work.offsite_copies = std::exchange(offsite_copies_, std::nullopt);
     std::ranges::move(loaded_, std::back_inserter(work.loaded));
     loaded_.clear();
     std::size_t later = 0;  // so many stay in the queue of those that were looked at
@@ -249,6 +254,11 @@ Result<void> DiskThread::carry_out(Work& work) {
         auto entries = store_->read(fetch);
         if (!entries.ok()) return entries.error();
         report([&](Completions& to) { to.fetched.emplace_back(fetch, std::move(*entries)); });
+    }
+    if (work.offsite_copies) {
+        const Result<void> marked = write_mark(
+            store_->dir(), Mark::offsite, work.offsite_copies->empty() ? std::nullopt : work.offsite_copies);
+        if (!marked.ok() && marked.error().code != Code::no_space) return marked;
     }
     if (work.mark) return write_mark(store_->dir(), Mark::corrupt, work.mark->why);
     return {};

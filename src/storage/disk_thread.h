@@ -60,6 +60,7 @@ class DiskThread final : public node::Disk {
     void begin_purge() override;
     void finish_purge(std::uint64_t number) override;
     void mark_corrupt(std::optional<std::string> why) override;
+    void mark_offsite_copies(std::string text) override;
     void dispose(machine::Machine machine) override { snapshots_->dispose(std::move(machine)); }
     // At most a second old, or as old as the work under way, but for the chunks, of which it is exact.
     [[nodiscard]] Usage usage() const override;
@@ -114,13 +115,16 @@ class DiskThread final : public node::Disk {
         std::optional<PurgeStep> purge;
         std::vector<raft::LogFetch> fetches;
         std::optional<CorruptMark> mark;
+        std::optional<std::string> offsite_copies;
 
         [[nodiscard]] bool empty() const {
-            return !upgrades && writes.empty() && !publication && !purge && fetches.empty() && !mark;
+            return !upgrades && writes.empty() && !publication && !purge && fetches.empty() && !mark &&
+                   !offsite_copies;
         }
         void clear() {
             upgrades = false;
             mark.reset();
+            offsite_copies.reset();
             loaded.clear();
             writes.clear();
             publication.reset();
@@ -155,6 +159,7 @@ class DiskThread final : public node::Disk {
     std::vector<std::variant<raft::Write, Publication, PurgeStep>> queue_;
     std::vector<raft::LogFetch> fetches_;
     std::optional<CorruptMark> mark_;
+    std::optional<std::string> offsite_copies_;
     std::vector<wire::SnapshotManifest> loaded_;  // and not told to the store yet
     bool upgrades_ = false;
     Completions completions_;

@@ -17,7 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 
 std::string_view file_of(Mark mark) {
-    constexpr std::array<std::string_view, 3> names{"CORRUPT", "REMOVED", "PURGED"};
+    constexpr std::array<std::string_view, 4> names{"CORRUPT", "REMOVED", "PURGED", "OFFSITE"};
     return names.at(static_cast<std::size_t>(mark));
 }
 

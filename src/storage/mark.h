@@ -14,6 +14,7 @@ enum class Mark : std::uint8_t {
     corrupt,  // its state was found to differ from the others'; stays until that compared equal again
     removed,  // it is no member of its cluster any more; stays for good
     purged,   // has the number of its last complete purge (node/disk/purge.h)
+    offsite,  // lists the off-site copies that it expects (node/offsite/copies.h)
 };
 
 // Why the node is marked, if it is. Errors: io.

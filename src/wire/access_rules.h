@@ -72,6 +72,8 @@ inline constexpr AccessRule access_rules[] = {
     {Need::root, RequestType::snapshot, "Maintenance/Snapshot", "take a backup"},
     {Need::root, RequestType::snapshot_chunk, "", "take a backup"},
     {Need::root, RequestType::database, "", "take a backup"},
+    {Need::root, RequestType::log, "", "take a backup"},
+    {Need::root, RequestType::offsite, "", "take a backup"},
     {Need::root, RequestType::migrate, "", "migrate from etcd"},
     {Need::root, RequestType::connections, "", "see or close connections"},
     {Need::root, RequestType::settings, "", "see the settings"},

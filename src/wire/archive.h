@@ -22,7 +22,7 @@ constexpr std::chrono::seconds archive_lag_max{10};  // Beyond this lag, the log
 struct ArchivedEntry {
     raft::Entry entry;
     std::chrono::milliseconds written{};  // since 1970
-    std::uint64_t state_hash = 0;         // A replay verifies its state against this hash after the entry.
+    std::uint64_t state_hash = 0;         // A replay verifies its state after the entry with it; 0: unknown.
 };
 
 struct SegmentName {

@@ -25,6 +25,7 @@
 #include "wire/limits.h"
 #include "wire/members.h"
 #include "wire/node_status.h"
+#include "wire/offsite.h"
 #include "wire/snapshot.h"
 #include "wire/timeline.h"
 
@@ -72,7 +73,10 @@ enum class RequestType : std::uint8_t {
     erase_disk_history = 36,
     database = 37,
     erase = 38,
+    log = 39,
+    offsite = 40,
 };
+constexpr RequestType last_request_type = RequestType::offsite;
 constexpr RequestType unknown_type{};  // in a reply to a request whose type could not be read
 
 // Asks for a range as one step of a reply that is sent in pages. A node of release 0.23 ignores it.
@@ -208,7 +212,7 @@ using RequestBody =
                  LeasesRequest, WatchRequest, SnapshotRequest, SnapshotChunkRequest, MemberChange, Addressee,
                  AuthRequest, LoginRequest, Bearer, ConnectionsRequest, SettingsRequest, UsageRequest,
                  DefragmentRequest, HoldWatchesRequest, TimelineRequest, CancelRequest, DiskHistoryRequest,
-                 EraseDiskHistoryRequest, DatabaseRequest>;
+                 EraseDiskHistoryRequest, DatabaseRequest, LogRequest, OffsiteReport>;
 
 struct Request {
     std::uint64_t id = 0;          // chosen by the client, echoed in the reply
@@ -323,6 +327,7 @@ void append_settings_reply(std::string& out, const ReplyHead& head, const Settin
 void append_timeline_reply(std::string& out, const ReplyHead& head, const Timeline& timeline);
 void append_disk_history_reply(std::string& out, const ReplyHead& head, const DiskHistoryReply& reply);
 void append_database_reply(std::string& out, const ReplyHead& head, const DatabasePiece& piece);
+void append_log_reply(std::string& out, const ReplyHead& head, const LogPiece& piece);
 void append_usage_reply(std::string& out, const ReplyHead& head, const UsagePart& part);
 void append_hold_watches_reply(std::string& out, const ReplyHead& head, const HoldWatchesReply& reply);
 
@@ -402,7 +407,7 @@ struct Reply {
     std::variant<Error, machine::Outcome, machine::RangeAnswer, NodeStatus, MembersReply, LeaseStatusReply,
                  std::vector<LeaseId>, WatchReply, SnapshotReply, SnapshotChunkReply, AuthResult, LoginReply,
                  ConnectionList, SettingList, UsagePart, HoldWatchesReply, Timeline, DiskHistoryReply,
-                 DatabasePiece>
+                 DatabasePiece, LogPiece>
         body;
 };
 

@@ -184,6 +184,10 @@ void append_disk_history_reply(std::string& out, const ReplyHead& head, const Di
     append_reply(out, head, reply);
 }
 
+void append_log_reply(std::string& out, const ReplyHead& head, const LogPiece& piece) {
+    append_reply(out, head, piece);
+}
+
 void append_database_reply(std::string& out, const ReplyHead& head, const DatabasePiece& piece) {
     append_reply(out, head, piece);
 }

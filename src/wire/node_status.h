@@ -14,6 +14,7 @@
 #include "base/queues/backlog_limit.h"
 #include "machine/migration/step.h"
 #include "machine/operation_counts.h"
+#include "wire/offsite.h"
 #include "wire/witness_report.h"
 
 namespace kvbus::wire {
@@ -109,6 +110,8 @@ struct NodeStatus : EndpointStatus {
     std::uint64_t erasures = 0;
     std::uint64_t files_to_erase = 0;
     std::uint64_t is_purging = 0;
+    std::vector<OffsiteCopy> offsite_copies{};
+    std::uint64_t offsite_age_ms = 0;
     std::vector<Member> members{};  // Only the status page uses it. It is not sent.
 
     [[nodiscard]] bool is_witness(NodeId member) const { return std::ranges::count(witnesses, member) > 0; }

@@ -44,7 +44,8 @@ node::Boot boot_of(storage::Recovered recovered, const Opened& opened) {
                     .snapshot = std::move(recovered.snapshot),
                     .log_bytes = recovered.log_bytes,
                     .corrupt = opened.corrupt,
-                    .purged = opened.purged};
+                    .purged = opened.purged,
+                    .offsite_copies = opened.offsite_copies};
     boot.raft = {.hard_state = recovered.hard_state,
                  .membership = std::move(recovered.membership),
                  .base = recovered.base,

@@ -19,6 +19,7 @@ struct Opened {
     storage::LogStore::Opened& store;
     std::optional<std::string> corrupt;
     std::uint64_t purged;
+    std::string offsite_copies;
     bus::Loop& bus;
     AuditLog& audit;
     storage::ArchiveWriter* archive;

@@ -114,7 +114,7 @@ class Traffic {
     std::deque<Burst> bursts_;  // A burst without tickets has ended, and will be reused.
     std::vector<Burst*> unused_;
     std::vector<Burst*> ended_;
-    std::array<Latencies, static_cast<std::size_t>(wire::RequestType::erase) + 1> by_type_;
+    std::array<Latencies, static_cast<std::size_t>(wire::last_request_type) + 1> by_type_;
     std::uint64_t slow_requests_ = 0;
 };
 

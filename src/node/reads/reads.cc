@@ -43,13 +43,14 @@ std::pair<std::string_view*, std::string_view*> views_of(Reads::Query& query) {
 }  // namespace
 
 Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms,
-             const LoggedRestrictions& restrictions, Snapshots& snapshots, Logins& logins,
-             LeaseTimes& lease_times, Answers& answers, wire::NodeStatus& counters)
+             const LoggedRestrictions& restrictions, Snapshots& snapshots, LogReader& log_reader,
+             Logins& logins, LeaseTimes& lease_times, Answers& answers, wire::NodeStatus& counters)
     : config_(config),
       replica_(replica),
       alarms_(alarms),
       restrictions_(restrictions),
       snapshots_(snapshots),
+      log_reader_(log_reader),
       logins_(logins),
       lease_times_(lease_times),
       answers_(answers),
@@ -356,6 +357,7 @@ Result<void> Reads::check_permission(const machine::Auth& auth, CredentialId by,
         },
         [&](const wire::SnapshotRequest&) { return machine::check_root(auth, by, "take a backup"); },
         [&](const wire::DatabaseRequest&) { return machine::check_root(auth, by, "take a backup"); },
+        [&](const wire::LogRequest&) { return machine::check_root(auth, by, "take a backup"); },
         [&](const Txn& txn) { return machine.check_permission(auth, txn->view()); },
         [&](const wire::LeasesRequest&) { return machine.check_all_leases(by); },
         [&](const wire::AuthRequest&) { return machine::check_user(auth, by); },
@@ -392,6 +394,7 @@ void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query
             snapshots_.serve_manifest(asker, deadline, {replica_.applied.index, request.reads});
         },
         [&](const wire::DatabaseRequest& request) { snapshots_.serve_database(now_, asker, request); },
+        [&](const wire::LogRequest& request) { log_reader_.serve(now_, asker, request); },
         [&](const Txn& txn) { answer_txn(asker, std::get<machine::Txn>(txn->view().operation)); }};
     const std::uint64_t visited = replica_.machine.keys_visited();
     std::visit(answer, query);

@@ -21,6 +21,7 @@
 #include "node/auth/logins.h"
 #include "node/health/alarms.h"
 #include "node/leases/lease_times.h"
+#include "node/offsite/log_reader.h"
 #include "node/reads/lock_queues.h"
 #include "node/reads/range_reads.h"
 #include "node/reads/watches.h"
@@ -45,10 +46,10 @@ class Reads {
     using Query =
         std::variant<wire::RangeRequest, wire::LeaseStatusRequest, wire::LeasesRequest, wire::WatchRequest,
                      wire::SnapshotRequest, wire::AuthRequest, wire::LoginRequest, wire::UsageRequest,
-                     wire::DatabaseRequest, Txn, Renewal, TimedLeaseStatus>;
+                     wire::DatabaseRequest, wire::LogRequest, Txn, Renewal, TimedLeaseStatus>;
 
     Reads(const Config& config, Replica& replica, const Alarms& alarms,
-          const LoggedRestrictions& restrictions, Snapshots& snapshots, Logins& logins,
+          const LoggedRestrictions& restrictions, Snapshots& snapshots, LogReader& log_reader, Logins& logins,
           LeaseTimes& lease_times, Answers& answers, wire::NodeStatus& counters);
 
     void serve_read(Asker&& asker, Instant deadline, const Query& query);
@@ -136,6 +137,7 @@ class Reads {
     const Alarms& alarms_;
     const LoggedRestrictions& restrictions_;
     Snapshots& snapshots_;
+    LogReader& log_reader_;
     Logins& logins_;
     LeaseTimes& lease_times_;
     Answers& answers_;

@@ -75,13 +75,13 @@ class Replay {
             look_ahead(archived.entry, *options_.until);
             return {};
         }
-        if (auto applied = node::apply_entry(machine_, archived.entry); !applied) return applied;
-        if (machine_.state_hash() != archived.state_hash)
+        if (const Result<void> applied = replay_entry(machine_, archived); !applied) {
+            if (applied.error().code != Code::wrong_cluster) return applied;
             return Error{Code::wrong_cluster, fmt::format("entry {} of the archive {} gives another state "
                                                           "than the member had: backup and archive are "
                                                           "not of the same past",
                                                           next_.value, options_.dir.native())};
-        machine_.sweep();
+        }
         result_.last = archived.entry.id;
         result_.written = archived.written;
         if (archived.entry.type == raft::EntryType::commands) time_written_ = archived.written;
@@ -107,6 +107,18 @@ class Replay {
 };
 
 }  // namespace
+
+Result<void> replay_entry(machine::Machine& machine, const wire::ArchivedEntry& archived,
+                          Revision last_revision) {
+    if (auto applied = node::apply_entry(machine, archived.entry, {}, last_revision); !applied)
+        return applied;
+    const bool may_be_partial = last_revision && machine.revision() >= last_revision;
+    if (archived.state_hash != 0 && !may_be_partial && machine.state_hash() != archived.state_hash)
+        return Error{Code::wrong_cluster, fmt::format("entry {} gives another state than the member had",
+                                                      archived.entry.id.index.value)};
+    machine.sweep();
+    return {};
+}
 
 Result<Replayed> replay_archive(machine::Machine& machine, const ReplayOptions& options) {
     auto segments = list_archive(options.dir);

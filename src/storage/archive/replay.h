@@ -10,6 +10,7 @@
 
 #include "machine/machine.h"
 #include "raft/types.h"
+#include "wire/archive.h"
 
 namespace kvbus::storage {
 
@@ -29,6 +30,11 @@ struct Replayed {
     // By cluster time the next entry was made before `until`. The node wrote it later, as when it was down.
     bool may_lack_entries = false;
 };
+
+// Applies one entry, at most up to `last_revision` unless that is zero. Errors: damaged, wrong_cluster (the
+// state differs from the entry's hash).
+[[nodiscard]] Result<void> replay_entry(machine::Machine& machine, const wire::ArchivedEntry& archived,
+                                        Revision last_revision = {});
 
 // Errors name the file: name_not_found (the cluster has no segment), compacted (entries are missing),
 // wrong_cluster (the entries belong to another history or cluster), damaged, unsupported, io.

@@ -111,6 +111,31 @@ void fields(auto& io, Of<DatabaseRequest> auto& request) {
 }
 
 template <>
+inline constexpr AnsweredBy<LogPiece> kind_of<LogRequest>{RequestType::log, "log"};
+void fields(auto& io, Of<LogRequest> auto& request) {
+    io("after", request.after.index);
+    io("epoch", request.after.epoch);
+}
+
+void fields(auto& io, Of<OffsiteCopy> auto& copy) {
+    io("url", text(copy.url), Size{offsite_url_bytes_max, false});
+    io.require(copy.url.find('\n') == std::string::npos, "url: it must be one line");
+    io("uploader", copy.uploader);
+    io("retention_ms", copy.retention);
+    io("age_ms", copy.age);
+    io("is_age_known", copy.is_age_known);
+    io("is_failing", copy.is_failing);
+}
+
+template <>
+inline constexpr AnsweredBy<NodeStatus> kind_of<OffsiteReport>{RequestType::offsite, "offsite"};
+void fields(auto& io, Of<OffsiteReport> auto& report) {
+    io("copy", report.copy);
+    io("takeover_ms", report.timeout);
+    io("forgets", report.forgets);
+}
+
+template <>
 inline constexpr AnsweredBy<UsagePart> kind_of<UsageRequest>{RequestType::usage, "usage"};
 void fields(auto& io, Of<UsageRequest> auto& request) {
     io("prefix", request.prefix, range_end_size);

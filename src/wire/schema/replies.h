@@ -156,6 +156,16 @@ void fields(auto& io, Of<DatabasePiece> auto& piece) {
     io("bytes", piece.bytes);
 }
 
+void fields(auto& io, Of<LogPiece> auto& piece) {
+    io("founding", piece.founding);
+    io("epoch", piece.epoch);
+    io("is_complete", piece.is_complete);
+    io("state_hash", piece.state_hash);
+    io("cluster_time_ms", piece.cluster_time);
+    io("idle_ms", piece.idle);
+    io("entries", list(piece.entries));
+}
+
 void fields(auto& io, Of<HoldWatchesReply> auto& reply) {
     io("goes_on", reply.goes_on);
 }

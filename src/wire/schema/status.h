@@ -275,6 +275,10 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
        gauge("files_to_erase", "Files of the history on disk that may still have erased values."));
     io("is_purging", status.is_purging,
        gauge("is_purging", "1 while the log or a snapshot may still have erased values."));
+    io("offsite_copies", list(status.offsite_copies, offsite_copies_max));
+    io("offsite_age_ms", status.offsite_age_ms,
+       gauge("offsite_age_seconds",
+             "Age of the newest moment that an off-site copy has, for the copy that lags most; 0: none."));
 }
 
 }  // namespace kvbus::wire

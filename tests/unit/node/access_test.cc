@@ -78,6 +78,8 @@ class AccessMatrix : public NodeWithUsers {
                 {readers, wire::DiskHistoryRequest{"app/k"}},
                 {"r", wire::EraseDiskHistoryRequest{}},
                 {"r", wire::DatabaseRequest{.file = 1}},
+                {"r", wire::LogRequest{}},
+                {"r", wire::OffsiteReport{{.url = "s3://b"}}},
                 {all_users, wire::StatusRequest{}},
                 {all_users, wire::MembersRequest{}},
                 {all_users, wire::TimelineRequest{}},

@@ -115,6 +115,8 @@ void add_other_requests(RecordedSamples& all) {
     append_compressed(add(all, "archive.batch"), ClusterId{5}, "frame", 6);
     request("database", DatabaseRequest{5, 6, true, true});
     request("defragment", DefragmentRequest{});
+    request("log", LogRequest{{Index{5}, 6}});
+    request("offsite", OffsiteReport{{"u", 5, 6s, 7s, true, false}, 8s, true});
     request("hold_watches", HoldWatchesRequest{true});
     request("watch.held", WatchRequest{.key = "a", .from = Revision{5}, .may_be_held = true});
     request("usage", UsageRequest{"a", ':', "ab"});
@@ -136,6 +138,15 @@ void add_other_replies(RecordedSamples& all) {
     append_leases_reply(add(all, "reply.leases"), head(leases), std::vector(20, LeaseId{5}));
     append_members_reply(add(all, "reply.members"), head(members), {{NodeId{1}, "n", "p", "c", true}},
                          Index{9});
+    append_log_reply(add(all, "reply.log"), head(RequestType::log),
+                     {{},
+                      5,
+                      6,
+                      true,
+                      7,
+                      8s,
+                      9s,
+                      {{{Term{3}, Index{4}}, raft::EntryType::commands, Blob::copy_of("data")}}});
     append_snapshot_reply(add(all, "reply.snapshot"), head(snapshot), Index{9}, "manifest");
     append_snapshot_chunk_reply(add(all, "reply.snapshot_chunk"), head(snapshot_chunk),
                                 {chunk, true, "", "bytes", 9});

@@ -197,7 +197,7 @@ TEST(Requests, AreRefusedWithTheFieldAndTheLimit) {
         {array(1, 4, 7, 0, extra), Code::too_large, "request: 104857"},
         {array(2, 1, 7, 0), Code::unsupported, "version: 2, this member speaks version 1"},
         {array(1, 0, 7, 0), Code::unsupported, "type: 0, this member knows"},
-        {array(1, 39, 7, 0), Code::unsupported, "type: 39, this member knows"},
+        {array(1, 41, 7, 0), Code::unsupported, "type: 41, this member knows"},
         {array(1, 1, 7), Code::malformed, "field 4, timeout_ms,"},
         {array(1, 1, 7, -1), Code::malformed, "field 4, timeout_ms,"},
         {array(1, 1, 7, 0, "x"), Code::malformed, "field 5, client_id,"},
@@ -217,7 +217,7 @@ TEST(Requests, AreRefusedWithTheFieldAndTheLimit) {
 
 TEST(Requests, ARefusalKnowsTheTypeOnceItWasRead) {
     EXPECT_EQ(refused(array(1, 3, 7, 0)).type, RequestType::range);
-    EXPECT_EQ(refused(array(1, 39, 7, 0)).type, std::nullopt);
+    EXPECT_EQ(refused(array(1, 41, 7, 0)).type, std::nullopt);
     EXPECT_EQ(refused(array(1, 3)).type, std::nullopt);
 }
 

@@ -1,0 +1,96 @@
+// What a member does for the uploader of an off-site copy.
+#include <gmock/gmock.h>
+
+#include "unit/node/snapshot_fixture.h"
+#include "wire/founding.h"
+
+namespace kvbus::node::testing {
+namespace {
+
+using namespace std::chrono_literals;
+
+class Offsite : public Snapshots {
+  protected:
+    Offsite() {
+        cluster.config().founding_id = 1;
+        for (const int node : {1, 2, 3})
+            cluster.restart(node);
+        cluster.elect(1);
+        cluster.advance(1s);
+    }
+
+    template <class Body>
+    Result<Body> ask(int node, const auto& request) {
+        cluster.request(node, "uploader", {.id = 1, .body = request});
+        cluster.advance(10ms);
+        const wire::Reply reply = cluster.replies(node, "uploader").at(0);
+        const auto* error = std::get_if<Error>(&reply.body);
+        return error != nullptr ? Result<Body>(*error) : std::get<Body>(reply.body);
+    }
+    void write(int count, int node = 1) {
+        for (int i = 0; i < count; ++i) {
+            cluster.request(node, "writer", put(++writes_, "k", std::string(256, 'v')));
+            cluster.advance(5ms);
+        }
+    }
+    std::uint64_t chosen_after(wire::OffsiteCopy copy) {
+        copy.url = "s3://b";
+        return ask<wire::NodeStatus>(1, wire::OffsiteReport{copy, 1000ms})->offsite_copies.at(0).uploader;
+    }
+
+  private:
+    std::uint64_t writes_ = 0;
+};
+
+TEST_F(Offsite, AnyMemberServesTheLogFromMemoryAndFromDisk) {
+    const wire::LogPlace start{Index{status(1).applied},
+                               wire::newest_epoch_of(cluster.node(1).core().membership()).id};
+    write(8);
+    for (const int node : {1, 2}) {
+        for (const std::uint64_t skipped : {0, 7, 8}) {
+            const Result<wire::LogPiece> piece =
+                ask<wire::LogPiece>(node, wire::LogRequest{{start.index + skipped, start.epoch}});
+            ASSERT_TRUE(piece) << piece.error().message;
+            EXPECT_EQ(piece->entries.size(), 8 - skipped);
+            EXPECT_TRUE(piece->is_complete);
+            EXPECT_EQ(piece->state_hash, cluster.node(1).machine().state_hash());
+        }
+    }
+    EXPECT_EQ(ask<wire::LogPiece>(1, wire::LogRequest{{start.index, start.epoch + 1}}).error().code,
+              Code::compacted);
+    EXPECT_EQ(ask<wire::LogPiece>(1, wire::LogRequest{{start.index + 9, start.epoch}}).error().code,
+              Code::compacted);
+    write_much();
+    write_much();
+    EXPECT_EQ(ask<wire::LogPiece>(1, wire::LogRequest{start}).error().code, Code::compacted);
+}
+
+TEST_F(Offsite, AMemberThatIsCutOffDoesNotClaimToHaveEverything) {
+    cut_off(3);
+    cluster.request(3, "uploader", {.id = 1, .timeout_ms = 100, .body = wire::LogRequest{}});
+    cluster.advance(200ms);
+    EXPECT_TRUE(std::holds_alternative<Error>(cluster.replies(3, "uploader").at(0).body));
+}
+
+TEST_F(Offsite, AnUploaderKeepsItsTurnUntilItIsSilentOrFails) {
+    EXPECT_EQ(chosen_after({.uploader = 1}), 1U);
+    cluster.advance(900ms);
+    EXPECT_EQ(chosen_after({.uploader = 2}), 1U);
+    cluster.advance(100ms);
+    EXPECT_EQ(chosen_after({.uploader = 2}), 2U);
+    EXPECT_EQ(chosen_after({.uploader = 2, .is_failing = true}), 2U);
+    EXPECT_EQ(chosen_after({.uploader = 1, .is_failing = true}), 2U);
+    EXPECT_EQ(chosen_after({.uploader = 1}), 1U);
+}
+
+TEST_F(Offsite, TheAgeGrowsFromTheBestReport) {
+    chosen_after({.uploader = 1, .age = 60s, .is_age_known = true});
+    chosen_after({.uploader = 2, .age = 90s, .is_age_known = true});
+    chosen_after({.uploader = 3});
+    cluster.advance(2s);
+    EXPECT_NEAR(static_cast<double>(status(1).offsite_age_ms), 62'000, 100);
+    EXPECT_EQ(status(1).offsite_copies.at(0).uploader, 0U);
+}
+
+}  // namespace
+}  // namespace kvbus::node::testing
