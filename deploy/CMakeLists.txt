@@ -18,7 +18,7 @@ function(install_units component user)
   endforeach()
   install(FILES systemd/${user}.sysusers DESTINATION lib/sysusers.d RENAME ${user}.conf COMPONENT ${component})
 endfunction()
-install_units(server kvbus kvd.service kvd@.service kvbus-backup.service kvbus-backup.timer)
+install_units(server kvbus kvd.service kvd@.service kvbus-backup.service kvbus-backup.timer kvbus-offsite.service)
 install_units(etcd kvetcd kvetcd.service)
 
 file(GLOB pages CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.md)
@@ -32,7 +32,7 @@ install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/docs/ TYPE DOC OPTIONAL COMPONENT 
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE TYPE DOC COMPONENT server)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tests/examples TYPE DOC COMPONENT server FILES_MATCHING PATTERN *.cc PATTERN *.h
         PATTERN *_test.cc EXCLUDE)
-install(FILES kvd.toml kubernetes/statefulset.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
+install(FILES kvd.toml kubernetes/statefulset.yaml kubernetes/offsite.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
 install(FILES prometheus/alerts.yml prometheus/dashboard.json DESTINATION ${CMAKE_INSTALL_DATADIR}/kvbus COMPONENT server)
 
 # install_manual(LIST NAME SECTION PROGRAMS COMPONENT ...): adds its file to the list.

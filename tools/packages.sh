@@ -5,11 +5,11 @@ libraries=(
     libzmq3-dev cppzmq-dev libmsgpack-cxx-dev librocksdb-dev libcli11-dev libspdlog-dev libfmt-dev
     libtomlplusplus-dev libabsl-dev robin-map-dev libxxhash-dev libsystemd-dev libmicrohttpd-dev
     nlohmann-json3-dev libedit-dev libisal-dev libsodium-dev libzstd-dev
-    libboost-dev libnghttp2-dev libssl-dev libprotobuf-dev libyaml-dev libcrypt-dev
+    libboost-dev libnghttp2-dev libssl-dev libprotobuf-dev libyaml-dev libcrypt-dev libcurl4-openssl-dev
 )
 packages_to_build=(build-essential cmake ninja-build ccache pkg-config file protobuf-compiler python3 "${libraries[@]}")
 packages_to_test=("${packages_to_build[@]}" libgtest-dev libgmock-dev python3-zmq python3-msgpack)
-packages_of_system_tests=(valgrind jq tmux iproute2 nftables tcpdump openssl curl procps python3-grpcio python3-protobuf python3-websocket)
+packages_of_system_tests=(valgrind jq tmux iproute2 nftables tcpdump openssl curl age procps python3-grpcio python3-protobuf python3-websocket)
 packages_of_older_release=(git libcpp-httplib-dev)
 packages_of_etcds_tests=(golang-go golang-etcd-server-dev curl iproute2)
 packages_to_bundle=(patchelf umoci skopeo)
@@ -24,7 +24,7 @@ declare -A proof_of=(
     [libxxhash-dev]='header xxhash.h' [libsystemd-dev]='header systemd/sd-daemon.h'
     [libmicrohttpd-dev]='header microhttpd.h' [nlohmann-json3-dev]='header nlohmann/json.hpp'
     [libedit-dev]='header histedit.h' [libisal-dev]='header isa-l/crc.h' [libsodium-dev]='header sodium.h'
-    [libzstd-dev]='header zstd.h'
+    [libzstd-dev]='header zstd.h' [libcurl4-openssl-dev]='header curl/curl.h'
     [libnghttp2-dev]='header nghttp2/nghttp2.h' [libssl-dev]='header openssl/ssl.h' [libyaml-dev]='header yaml.h'
     [libcrypt-dev]='header crypt.h' [libprotobuf-dev]='header google/protobuf/message.h' [libgtest-dev]='header gtest/gtest.h'
     [libgmock-dev]='header gmock/gmock.h' [libcpp-httplib-dev]='header httplib.h' [libboost-dev]='header boost/beast.hpp'

@@ -16,7 +16,12 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cd "$scratch"
 
-shared_libraries() { ldd "$build"/bin/{kvd,kvetcd,kvbus-etcd,kvbus-migrate,kvctl,kvbench} | sed -nE 's|^\t(\S+ => )?(/.*) \(0x\w+\)$|\2|p' | sort -u; }
+# kvctl loads libcurl only for a bucket, so ldd does not see it.
+shared_libraries() {
+    local curl
+    curl=$(pkg-config --variable=libdir libcurl)/libcurl.so.4
+    { echo "$curl" && ldd "$curl" "$build"/bin/{kvd,kvetcd,kvbus-etcd,kvbus-migrate,kvctl,kvbench} | sed -nE 's|^\t(\S+ => )?(/.*) \(0x\w+\)$|\2|p'; } | sort -u
+}
 
 # package_of FILE: Debian 12 lists some files of /usr/lib under /lib.
 package_of() {

@@ -51,13 +51,13 @@ macro(debian_package group name description)
   endif()
 endmacro()
 
-set(node_units kvbus-backup.timer kvbus-backup.service kvd.service 'kvd@*.service')
+set(node_units kvbus-offsite.service kvbus-backup.timer kvbus-backup.service kvd.service 'kvd@*.service')
 debian_package(NODE kvbus-server "The node kvd with its systemd units, a timer for backups, alert rules for
 Prometheus and a dashboard for Grafana." COMPONENTS server USERS kvbus.conf UNITS ${node_units})
 set(CPACK_DEBIAN_NODE_PACKAGE_DEPENDS "kvbus-client ${same}, ${sysusers}")
 debian_package(COMMANDS kvbus-client "The command line kvctl with completion for bash, zsh and fish, and the load
 generator kvbench." COMPONENTS tools)
-set(CPACK_DEBIAN_COMMANDS_PACKAGE_RECOMMENDS golang-k8s-api-dev)  # Field names of Kubernetes' objects.
+set(CPACK_DEBIAN_COMMANDS_PACKAGE_RECOMMENDS "libcurl4, ca-certificates, golang-k8s-api-dev")  # Buckets; field names of Kubernetes' objects.
 debian_package(GATEWAY kvbus-etcd "The gateway kvetcd, which serves the API of etcd by gRPC and by JSON, so that
 programs made for etcd run on kvbus; kvbus-etcd, which starts a member from
 etcd's configuration; and kvbus-migrate, which moves a running etcd." COMPONENTS etcd USERS kvetcd.conf UNITS kvetcd.service)

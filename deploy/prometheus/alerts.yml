@@ -147,6 +147,12 @@ groups:
         annotations:
           summary: "The archive of {{ $labels.instance }} is behind"
           description: "The disk of its archive-dir is slow or hangs."
+      - alert: KvbusOffsiteCopyBehind
+        expr: kvbus_offsite_age_seconds > 300
+        labels: {severity: critical}
+        annotations:
+          summary: "An off-site copy lacks the last five minutes, as {{ $labels.instance }} sees it"
+          description: "'kvctl doctor' names the copy. The log of 'kvctl offsite copy' says why."
       - alert: KvbusArchiveGap
         expr: increase(kvbus_archive_entries_lost_total[15m]) > 0
         labels: {severity: warning}

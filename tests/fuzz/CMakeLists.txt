@@ -29,3 +29,7 @@ list(TRANSFORM decoding REPLACE ".+" "tools/kvctl/values/\\0.cc")
 kvbus_fuzzer(values LINKS kvbus_bolt nlohmann_json::nlohmann_json
   SOURCES ${decoding} tools/kvctl/kubernetes/object.cc tools/kvctl/kubernetes/protobuf_fields.cc
           src/config/go_duration.cc tools/kvctl/go_duration.cc tools/kvctl/input.cc tools/kvctl/parse_text.cc tools/kvctl/text_forms.cc)
+set(offsite age/cipher age/keys layout s3/http_client s3/protocol s3/settings)
+list(TRANSFORM offsite REPLACE ".+" "tools/kvctl/offsite/\\0.cc")
+kvbus_fuzzer(offsite LINKS ${SODIUM_LIBRARY}
+  SOURCES ${offsite} src/config/go_duration.cc tools/kvctl/go_duration.cc tools/kvctl/input.cc tools/kvctl/parse_text.cc tools/kvctl/text_forms.cc)

@@ -61,7 +61,17 @@ def values():
     return [*objects, *(2 * value for value in objects + others)]
 
 
+def offsite():
+    body = b"A" * 43
+    return [b"age-encryption.org/v1\n-> other a\n\n-> X25519 " + b"CQ" + body[2:] + b"\n" + body + b"\n--- " + body + b"\n" + bytes(40),
+            b"<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken><Contents><Key>&#x61;&amp;</Key>"
+            b"<Size>1</Size></Contents><CommonPrefixes><Prefix>a/</Prefix></CommonPrefixes></ListBucketResult>",
+            b"<Error><Code>PermanentRedirect</Code><Region>r</Region><Message>m</Message></Error>",
+            "\ufeff[profile default] ; a\r\nregion = 'r'\r\n".encode("utf-16-le"), b"age1" + b"q" * 58,
+            b"%020d-1-%016x-%016x-5-%016x.kva.age" % (9, 1, 2, 3), b"%020d-%016x-5-6-%016x-start-000001-last.kvb" % (9, 1, 2)]
+
+
 directory = Path(sys.argv[2])
 directory.mkdir(parents=True, exist_ok=True)
-for number, seed in enumerate({"wire": wire, "json": json, "http": http, "bolt": bolt, "values": values}[sys.argv[1]]()):
+for number, seed in enumerate({"wire": wire, "json": json, "http": http, "bolt": bolt, "values": values, "offsite": offsite}[sys.argv[1]]()):
     (directory / f"seed{number}").write_bytes(seed)

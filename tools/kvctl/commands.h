@@ -17,7 +17,7 @@ AddCommands add_put_command, add_get_command, add_del_command, add_txn_command, 
     add_repl_command, add_help_command, add_completion_command, add_top_command, add_doctor_command,
     add_client_commands, add_du_command, add_config_command, add_defrag_command, add_list_commands,
     add_edit_command, add_revert_command, add_context_commands, add_ui_command, add_changes_command,
-    add_disk_history_commands;
+    add_disk_history_commands, add_offsite_commands;
 
 struct CommandSection {
     const char* heading;  // deploy/manual.py needs the ending "commands".
@@ -34,7 +34,8 @@ inline std::vector<CommandSection> command_sections() {
         {"History commands",
          {add_history_command, add_diff_command, add_changes_command, add_revert_command,
           add_compaction_command, add_disk_history_commands}},
-        {"Backup commands", {add_export_command, add_import_command, add_snapshot_commands}},
+        {"Backup commands",
+         {add_export_command, add_import_command, add_snapshot_commands, add_offsite_commands}},
         {"Maintenance commands",
          {add_endpoint_commands, add_top_command, add_doctor_command, add_client_commands, add_du_command,
           add_config_command, add_defrag_command, add_alarm_commands, add_check_commands}},

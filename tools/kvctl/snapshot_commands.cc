@@ -10,9 +10,12 @@
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/input.h"
+#include "kvctl/offsite/commands.h"
+#include "kvctl/offsite/restore/state.h"
 #include "kvctl/output.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/progress.h"
+#include "kvctl/text_forms.h"
 #include "storage/backup/etcd_snapshot.h"
 #include "storage/restore.h"
 #include "wire/backup.h"
@@ -45,10 +48,27 @@ Finish save(const Globals& globals, const FileFlags& flags) {
 // --- status, verify ---
 
 void add_file_flags(CLI::App& app, FileFlags& flags) {
-    add_required(app, "FILE", flags.file, "A backup, as snapshot save makes it");
+    add_required(app, "FILE", flags.file,
+                 "A backup, as snapshot save makes it, or the URL of an off-site copy");
+}
+
+struct VerifyFlags {
+    FileFlags backup;
+    offsite::SourceFlags copy;
+};
+
+void add_verify_flags(CLI::App& app, VerifyFlags& flags) {
+    add_file_flags(app, flags.backup);
+    offsite::add_identity_flag(app, flags.copy);
+    offsite::add_target_flags(app, flags.copy);
+}
+
+Finish has_one_state(const std::string& file) {
+    return fail(exit_arguments, "--until and --rev need an off-site copy, and " + file + " is none");
 }
 
 Finish status(const Globals& globals, const FileFlags& flags) {
+    if (offsite::is_copy(flags.file)) return offsite::list_copies(globals, flags.file);
     auto in = open_input(flags.file);
     if (!in.ok()) return unreadable(in.error());
     wire::BackupReader reader(*in);
@@ -70,7 +90,10 @@ Finish status(const Globals& globals, const FileFlags& flags) {
     return {exit_ok, make_printer(globals.print)->backup(info), {}};
 }
 
-Finish verify(const Globals& globals, const FileFlags& flags) {
+Finish verify(const Globals& globals, const VerifyFlags& all_flags) {
+    const auto& [flags, copy] = all_flags;
+    if (offsite::is_copy(flags.file)) return offsite::verify_copy(flags.file, copy);
+    if (copy.target.until || copy.target.revision) return has_one_state(flags.file);
     auto in = open_input(flags.file);
     if (!in.ok()) return unreadable(in.error());
     const auto verified = verify_backup(*in);
@@ -125,16 +148,20 @@ struct RestoreFlags {
     std::string data_dir;
     std::uint64_t bump = 0;
     bool marks_compacted = false;
+    offsite::SourceFlags copy;
     EtcdFlags etcd;
 };
 
 void add_restore_flags(CLI::App& app, RestoreFlags& flags) {
-    add_required(app, "FILE", flags.file, "A backup of kvctl, or a snapshot of etcdctl");
+    add_required(app, "FILE", flags.file,
+                 "A backup of kvctl, a snapshot of etcdctl, or the URL of an off-site copy");
     add_required(app, "--data-dir", flags.data_dir, "A new or empty directory");
     add_parsed(app, "--bump-revision", flags.bump, parse_decimal,
                {"N", not_a_number,
                 "Raise the revision by N, and mark all earlier revisions compacted; if not given: 0"});
     add_switch(app, "--mark-compacted", flags.marks_compacted, "As in etcdutl; --bump-revision implies it");
+    offsite::add_identity_flag(app, flags.copy);
+    offsite::add_target_flags(app, flags.copy);
     add_etcd_flags(app, flags.etcd);
 }
 
@@ -152,11 +179,30 @@ Result<wire::BackupHead> restore_either_format(std::istream& in, const RestoreFl
     return storage::restore(converted->head, converted->image, options);
 }
 
+Finish restore_copy(const Globals& globals, const RestoreFlags& flags) {
+    Result<LoadedBackup> state = offsite::load_state(flags.file, flags.copy);
+    if (!state) return fail(exit_input, state.error().message);
+    const std::string revision = std::to_string(state->machine.revision().value);
+    Progress progress("MiB restored", 0);
+    const auto restored = storage::restore(
+        state->head, storage::image_source_of(state->machine),
+        {flags.data_dir, flags.bump, [&](std::uint64_t bytes, std::uint64_t) { progress.at(bytes >> 20); }});
+    if (!restored) return fail(restored.error());
+    return done_with(globals,
+                     std::to_string(restored->manifest.header.key_count) + " keys at revision " + revision +
+                         ", as of " + utc_text(restored->taken) + ", restored to " + flags.data_dir +
+                         "; all members need the same flags, and must show this hash: " +
+                         hex_number(wire::hash_of_backup(wire::encode_backup_head(*restored))),
+                     wire::info_of(*restored));
+}
+
 Finish restore(const Globals& globals, const RestoreFlags& flags) {
-    auto in = open_input(flags.file);
-    if (!in.ok()) return unreadable(in.error());
     if (flags.marks_compacted && flags.bump == 0)
         return fail(exit_arguments, "--mark-compacted needs --bump-revision");
+    if (offsite::is_copy(flags.file)) return restore_copy(globals, flags);
+    auto in = open_input(flags.file);
+    if (!in.ok()) return unreadable(in.error());
+    if (flags.copy.target.until || flags.copy.target.revision) return has_one_state(flags.file);
     const auto restored = restore_either_format(*in, flags);
     if (!restored.ok()) return fail_on(flags.file, restored.error());
     const machine::ImageHeader& header = restored->manifest.header;
@@ -241,7 +287,7 @@ void add_snapshot_commands(CLI::App& app, Command& chosen) {
                  "Checks the backup as a member would, and reports the position of any damage. Each key and "
                  "each change in the history needs about 250 bytes of memory; values need none.\n\n"
                  "Example: kvctl snapshot verify backup.kvb"},
-                add_file_flags, verify);
+                add_verify_flags, verify);
     add_command(
         group, chosen,
         {"restore", "Restores a backup into a new data directory",

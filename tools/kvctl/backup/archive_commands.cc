@@ -12,6 +12,7 @@
 #include "kvctl/go_duration.h"
 #include "kvctl/input.h"
 #include "kvctl/interruption.h"
+#include "kvctl/offsite/restore/state.h"
 #include "kvctl/output.h"
 #include "kvctl/progress.h"
 #include "kvctl/text_forms.h"
@@ -208,35 +209,63 @@ struct ReplayFlags {
     std::string file;
     std::string from;
     std::string archive;
-    std::optional<Moment> until;
+    offsite::SourceFlags source;
     bool overwrite = false;
 };
 
 void add_replay_flags(CLI::App& app, ReplayFlags& flags) {
     add_required(app, "FILE", flags.file, "The backup to write");
     add_required(app, "--from", flags.from,
-                 "A backup, or a directory from which the last backup before --until is chosen");
-    add_required(app, "--archive", flags.archive, "A member's archive-dir, or a copy of it");
-    add_parsed(app, "--until", flags.until, parse_time_of_day,
-               {"TIME", "is no time such as 2026-12-26T14:03:00Z, or \"2026-12-26 15:03\" in local time",
-                "The target time; if not given: the end of the archive"});
+                 "A backup, a directory from which the last backup before --until is chosen, or the URL of "
+                 "an off-site copy");
+    add_optional(app, "--archive", flags.archive,
+                 "A member's archive-dir, or a copy of it; an off-site copy needs none");
+    offsite::add_identity_flag(app, flags.source);
+    offsite::add_target_flags(app, flags.source);
     add_switch(app, "--overwrite", flags.overwrite, "Replace FILE, once the new backup is complete");
 }
 
+Finish write_replayed(const Globals& globals, const ReplayFlags& flags, LoadedBackup& state) {
+    wire::BackupHead& head = state.head;
+    const storage::ImageSource image = storage::image_source_of(state.machine);
+    auto manifest = storage::measure_image(head.manifest.meta, image);
+    if (!manifest) return fail(manifest.error());
+    head.manifest = std::move(*manifest);
+    if (const auto written = write_backup(flags.file, flags.overwrite, head, image); !written)
+        return fail_to_write(flags.file, flags.overwrite, written.error());
+    return done_with(globals,
+                     std::to_string(head.manifest.header.key_count) + " keys at revision " +
+                         std::to_string(head.manifest.header.revision.value) + ", as of " +
+                         utc_text(head.taken) + ", written to " + flags.file +
+                         "; 'kvctl snapshot restore' takes it",
+                     wire::info_of(head));
+}
+
+Finish replay_copy(const Globals& globals, const ReplayFlags& flags) {
+    if (!flags.archive.empty())
+        return fail(exit_arguments, "an off-site copy has its own log; leave out --archive");
+    Result<LoadedBackup> state = offsite::load_state(flags.from, flags.source);
+    return state ? write_replayed(globals, flags, *state) : fail(exit_input, state.error().message);
+}
+
 Finish replay(const Globals& globals, const ReplayFlags& flags) {
+    if (offsite::is_copy(flags.from)) return replay_copy(globals, flags);
+    if (flags.archive.empty()) return fail(exit_arguments, "--archive is required");
+    if (flags.source.target.revision)
+        return fail(exit_arguments, "--rev needs an off-site copy; use --until");
+    const std::optional<Moment> until = flags.source.target.until;
     auto backups = backups_at(flags.from);
     if (!backups) return fail(exit_input, "--from: " + backups.error().message);
     if (backups->empty()) return fail(exit_input, "--from: " + flags.from + " has no backup, *.kvb");
     const Moment oldest = backups->front().head.taken;
-    std::erase_if(*backups,
-                  [&](const StoredBackup& each) { return flags.until && each.head.taken > *flags.until; });
+    std::erase_if(*backups, [&](const StoredBackup& each) { return until && each.head.taken > *until; });
     if (backups->empty())
-        return fail(exit_input, "--until: " + utc_text(flags.until.value_or(oldest)) +
+        return fail(exit_input, "--until: " + utc_text(until.value_or(oldest)) +
                                     " is before the oldest backup, of " + utc_text(oldest));
     const fs::path& base = backups->back().path;
     auto backup = load_backup_at(base);
     if (!backup) return fail_on(base, backup.error());
-    const auto replayed = bring_forward(*backup, flags.archive, flags.until);
+    const auto replayed = bring_forward(*backup, flags.archive, until);
     if (!replayed)
         return fail(exit_input,
                     replayed.error().message + "; try the archive of another member, or another moment");
@@ -244,24 +273,12 @@ Finish replay(const Globals& globals, const ReplayFlags& flags) {
     wire::BackupHead& head = backup->head;
     head.taken = replayed->written.value_or(head.taken);
     head.manifest.meta.last = replayed->last;
-    const storage::ImageSource image = storage::image_source_of(backup->machine);
-    auto manifest = storage::measure_image(head.manifest.meta, image);
-    if (!manifest) return fail(manifest.error());
-    head.manifest = std::move(*manifest);
-    if (const auto written = write_backup(flags.file, flags.overwrite, head, image); !written)
-        return fail_to_write(flags.file, flags.overwrite, written.error());
-    if (flags.until && replayed->is_at_end)
-        write_warning("the archive has nothing after " + utc_text(head.taken));
+    if (until && replayed->is_at_end) write_warning("the archive has nothing after " + utc_text(head.taken));
     if (replayed->may_lack_entries)
         write_warning(
             "the member may have been down or behind at that moment; the archive of another one "
             "may have more");
-    return done_with(globals,
-                     std::to_string(head.manifest.header.key_count) + " keys at revision " +
-                         std::to_string(head.manifest.header.revision.value) + ", as of " +
-                         utc_text(head.taken) + ", written to " + flags.file +
-                         "; 'kvctl snapshot restore' takes it",
-                     wire::info_of(head));
+    return write_replayed(globals, flags, *backup);
 }
 
 }  // namespace

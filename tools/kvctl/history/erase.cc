@@ -11,6 +11,7 @@
 #include "kvctl/each_endpoint.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/interruption.h"
+#include "kvctl/offsite/findings.h"
 #include "kvctl/output.h"
 #include "kvctl/text_forms.h"
 
@@ -211,6 +212,7 @@ Finish erase_old_values(const Globals& globals, const EraseRequest& request) {
             compacted = std::max(compacted, member.compacted);
         warn_of_mvcc_history(globals, request, compacted, erasure->revision);
     }
+    finish.out += offsite::retention_text(members.nodes);
     finish.out +=
         "Not erased: backups, archives (archive-dir), copies of data directories, the disks of former "
         "members, "

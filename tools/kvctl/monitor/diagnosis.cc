@@ -9,6 +9,7 @@
 #include "kvctl/go_duration.h"
 #include "kvctl/memory/breakdown.h"
 #include "kvctl/monitor/load_report.h"
+#include "kvctl/offsite/findings.h"
 #include "kvctl/text_forms.h"
 #include "wire/archive.h"
 
@@ -46,6 +47,7 @@ class Diagnosis {
             check_speed(node->status);
         }
         if (const auto overload = load_report_of(survey_).overload) findings_.push_back(*overload);
+        std::ranges::move(offsite::findings_of(survey_), std::back_inserter(findings_));
         check_clocks();
         check_versions();
         check_held_level();

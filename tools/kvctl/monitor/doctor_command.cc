@@ -6,6 +6,7 @@
 #include "kvctl/add_command.h"
 #include "kvctl/kubernetes/plain_history.h"
 #include "kvctl/monitor/examination.h"
+#include "kvctl/offsite/findings.h"
 #include "kvctl/text/rows.h"
 #include "kvctl/text_forms.h"
 #include "kvctl/undo/moments.h"
@@ -44,6 +45,8 @@ Finish doctor(const Globals& globals) {
         text = "Nothing found: all " + std::to_string(members->members.size()) +
                (witnesses_in(nodes).empty() ? " members" : " members and the witness") +
                " answer, and quorum, links, disks, memory, clocks and releases are in order.\n";
+    for (const wire::OffsiteCopy& copy : offsite::copies_in(nodes))
+        text += "Backup: " + printable(offsite::age_text(copy)) + ".\n";
     text += reach_text(nodes);
     return {findings.empty() ? exit_ok : exit_unhealthy,
             is_for_programs(globals.print.format) ? rows.printed(globals.print) : text,

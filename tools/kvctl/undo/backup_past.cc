@@ -1,6 +1,7 @@
 // A backup as the past of a revert. Its records are filtered while the file is read.
 #include <filesystem>
 #include <map>
+#include <sstream>
 
 #include "base/clock.h"
 #include "compression/chunks.h"
@@ -18,7 +19,7 @@ namespace {
 
 class BackupPast final : public Past {
   public:
-    BackupPast(std::string path, std::ifstream file, const wire::BackupHead& head)
+    BackupPast(std::string path, std::unique_ptr<std::istream> file, const wire::BackupHead& head)
         : path_(std::move(path)),
           file_(std::move(file)),
           time_(head.manifest.header.time),
@@ -93,9 +94,9 @@ class BackupPast final : public Past {
 
     Result<void> read_parts(const KeyFilter& filter,
                             const std::function<void(const machine::Record&)>& take) {
-        file_.clear();
-        file_.seekg(0);
-        wire::BackupReader reader(file_);
+        file_->clear();
+        file_->seekg(0);
+        wire::BackupReader reader(*file_);
         const Result<wire::BackupHead> head = reader.head();
         if (!head) return head.error();
         const auto take_part = [&]<class Part>(const Part& part) -> Result<void> {
@@ -119,7 +120,7 @@ class BackupPast final : public Past {
     }
 
     const std::string path_;
-    std::ifstream file_;
+    const std::unique_ptr<std::istream> file_;
     const machine::ClusterTime time_;
     const Backup backup_;
     std::map<std::string, machine::ClusterTime> deadlines_;
@@ -148,7 +149,26 @@ Result<std::unique_ptr<Past>> past_of_backup(const std::string& path) {
     Result<std::ifstream> in = rereadable(std::move(*opened));
     const Result<wire::BackupHead> head = in ? wire::BackupReader(*in).head() : in.error();
     if (!head) return Error{head.error().code, path + ": " + head.error().message};
-    return {std::make_unique<BackupPast>(path, std::move(*in), *head)};
+    return {std::make_unique<BackupPast>(path, std::make_unique<std::ifstream>(std::move(*in)), *head)};
+}
+
+// The backup stays in memory, so that no decrypted value reaches this host's disk.
+Result<std::unique_ptr<Past>> past_of_copy(const std::string& url, const offsite::SourceFlags& flags) {
+    Result<LoadedBackup> state = offsite::load_state(url, flags);
+    if (!state) return state.error();
+    const storage::ImageSource image = storage::image_source_of(state->machine);
+    Result<wire::SnapshotManifest> manifest = storage::measure_image(state->head.manifest.meta, image);
+    if (!manifest) return manifest.error();
+    state->head.manifest = std::move(*manifest);
+    std::string bytes;
+    bytes.reserve(wire::info_of(state->head).bytes);
+    const Result<void> written = storage::stream_backup(state->head, image, [&](std::string_view piece) {
+        bytes += piece;
+        return Result<void>{};
+    });
+    if (!written) return written.error();
+    return {std::make_unique<BackupPast>(url, std::make_unique<std::istringstream>(std::move(bytes)),
+                                         state->head)};
 }
 
 }  // namespace kvbus::kvctl

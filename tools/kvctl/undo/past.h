@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "kvctl/history/old_state.h"
+#include "kvctl/offsite/restore/state.h"
 
 namespace kvbus::kvctl {
 
@@ -41,5 +42,8 @@ class Past {
 [[nodiscard]] std::unique_ptr<Past> past_of_cluster(HistorySource& source);
 // Each call reads the file again, and keeps only the wanted keys in memory. An error names the file.
 [[nodiscard]] Result<std::unique_ptr<Past>> past_of_backup(const std::string& path);
+// Needs the memory of that state.
+[[nodiscard]] Result<std::unique_ptr<Past>> past_of_copy(const std::string& url,
+                                                         const offsite::SourceFlags& flags);
 
 }  // namespace kvbus::kvctl

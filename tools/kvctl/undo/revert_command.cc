@@ -33,6 +33,7 @@ struct RevertFlags {
     std::optional<std::string> key, backup, kubernetes_namespace, definition, object;
     std::vector<Revision> actions;
     Inclusions included;
+    offsite::SourceFlags copy;
     bool is_confirmed = false, is_dry_run = false, is_in_parts = false, skips_conflicts = false;
     bool has_all_changes = false, shows_secrets = false;
 
@@ -49,7 +50,8 @@ void add_revert_flags(CLI::App& app, RevertFlags& flags) {
                {"N", not_a_number, "Go back to the state at this revision"});
     add_at_flag(app, flags.at,
                 "Go back to this time, instead of --rev: 10m (ago), 14:05, or a date and time");
-    add_optional(app, "--from", flags.backup, "Take the old values from this backup file");
+    add_optional(app, "--from", flags.backup, "Take the old values from this backup file, or off-site copy");
+    offsite::add_identity_flag(app, flags.copy);
     add_parsed(app, "--only", flags.only, parse_revision_pair,
                {"N[..M]", "is no revision such as 42, or range such as 42..45",
                 "Undo only these revisions, and keep later changes"});
@@ -112,7 +114,8 @@ std::optional<std::string> misuse_of(const RevertFlags& flags) {
                "--only";
     if (names_state && flags.only)
         return "--only cannot be used with --rev, --at, --from, --action, --namespace, --crd or --object";
-    if (flags.at && flags.backup) return "a backup has no times; use --rev with --from, or --from alone";
+    if (flags.at && flags.backup && !offsite::is_copy(*flags.backup))
+        return "a backup has no times; use --rev with --from, or --from alone";
     if (flags.only && flags.only->before == Revision{1}) return "--only: the first change has revision 2";
     if (flags.only && flags.only->after && flags.only->after < flags.only->before)
         return "--only: the second revision is before the first";
@@ -129,7 +132,10 @@ std::string deleted_object_of(const RevertFlags& flags) {
 
 Result<std::unique_ptr<Past>> open_past(HistorySource& source, const RevertFlags& flags) {
     if (!flags.backup) return past_of_cluster(source);
-    Result<std::unique_ptr<Past>> past = past_of_backup(*flags.backup);
+    Result<std::unique_ptr<Past>> past =
+        offsite::is_copy(*flags.backup)
+            ? past_of_copy(*flags.backup, {flags.copy.identity_file, {flags.at, flags.revision}})
+            : past_of_backup(*flags.backup);
     if (!past) return Error{Code::invalid_argument, "--from: " + past.error().message};
     const Past::Backup& backup = *(*past)->backup();
     if (const auto list = source.client().members();
@@ -269,7 +275,9 @@ Finish revert(const Globals& globals, const RevertFlags& given) {
     if (flags.keys.names_nothing())
         return fail(exit_input, "KEY is empty; with --prefix that means all keys");
     if (const auto misuse = misuse_of(flags)) return fail(exit_arguments, *misuse);
-    const Result<Revision> revision = revision_meant(globals, flags.revision, flags.at);
+    const Result<Revision> revision =
+        flags.backup ? flags.revision
+                     : revision_meant(globals, flags.revision, flags.at);  // A copy has its own times.
     if (!revision) return fail(revision.error());
     HistorySource source(globals, connect(globals));
     const Result<std::unique_ptr<Past>> past = open_past(source, flags);

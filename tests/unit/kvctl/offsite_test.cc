@@ -1,0 +1,206 @@
+#include <gmock/gmock.h>
+
+#include "base/random.h"
+#include "base/text.h"
+#include "unit/kvctl/offsite_checks.h"
+
+namespace kvbus::kvctl::offsite {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::EndsWith;
+using ::testing::HasSubstr;
+using ::testing::Not;
+using ::testing::Pair;
+
+TEST(AgeFiles, EachRecipientReadsEveryLengthAndNobodyElse) {
+    const std::array identities{age::new_identity(), age::new_identity(), age::new_identity()};
+    const std::array recipients{recipient_of(identities[0]), recipient_of(identities[1])};
+    for (const std::size_t size : {0, 1, 65'535, 65'536, 65'537, 131'072}) {
+        const std::string plain(size, 'p'), file = age::encrypt(plain, recipients);
+        EXPECT_EQ(*age::decrypt(file, {&identities[0], 1}), plain);
+        EXPECT_EQ(*age::decrypt(file, {&identities[1], 2}), plain);
+        EXPECT_EQ(age::decrypt(file, {&identities[2], 1}).error().code, Code::permission_denied);
+        // A cut at the end of a chunk leaves only valid chunks.
+        if (size > 65'536) {
+            EXPECT_FALSE(age::decrypt(file.substr(0, file.size() - (size - 65'536) - 16), identities));
+        }
+    }
+}
+
+TEST(AgeFiles, EveryChangedByteAndEveryCutIsNoticed) {
+    const std::array identities{age::new_identity()};
+    const std::array recipients{recipient_of(identities[0]), recipient_of(age::new_identity())};
+    const std::string file = age::encrypt("secret", recipients);
+    for (std::size_t at = 0; at < file.size(); ++at) {
+        std::string changed = file;
+        changed[at] ^= 1;
+        EXPECT_FALSE(age::decrypt(changed, identities)) << at;
+        EXPECT_FALSE(age::decrypt(file.substr(0, at), identities)) << at;
+    }
+    EXPECT_FALSE(age::decrypt(file + 'x', identities));
+}
+
+TEST(AgeKeys, AreReadAsPeopleSaveThemAndNoErrorShowsASecret) {
+    const age::Identity identity = age::new_identity();
+    const std::string secret = text_of(identity), open = text_of(recipient_of(identity));
+    EXPECT_EQ(age::parse_identities("\xef\xbb\xbf# mine\r\n\r\n  " + secret + " \r\n")->at(0).key,
+              identity.key);
+    EXPECT_EQ(age::parse_recipients(open + " # one\n" + upper_case(open))->size(), 2U);
+    EXPECT_THAT(age::parse_identities(open).error().message, HasSubstr("line 1 is a public key"));
+    EXPECT_THAT(age::parse_recipients("\n" + secret).error().message, HasSubstr("line 2 is a secret key"));
+    EXPECT_THAT(age::parse_recipients("# none").error().message, HasSubstr("there is no key"));
+    EXPECT_FALSE(age::parse_recipients(text_of(age::Recipient{})));
+    for (std::size_t at = 0; at < secret.size(); ++at) {
+        std::string mistyped = secret;
+        mistyped[at] = secret[at] == 'Q' ? 'P' : 'Q';
+        EXPECT_THAT(age::parse_identities(mistyped).error().message, Not(HasSubstr(secret.substr(30, 8))));
+    }
+}
+
+// The examples of "Signature Calculations for the Authorization Header" in Amazon's documentation of S3.
+TEST(S3Signatures, AreThoseOfAmazonsExamples) {
+    const auto signature_of = [](HttpRequest request) {
+        request.origin = "https://examplebucket.s3.amazonaws.com";
+        sign(request, {"AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"}, "us-east-1",
+             std::chrono::seconds{1'369'353'600});
+        return request.headers["authorization"];
+    };
+    EXPECT_THAT(signature_of({"GET", "", "/test.txt", {}, {{"range", "bytes=0-9"}}}),
+                EndsWith("=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41"));
+    EXPECT_THAT(signature_of({"GET", "", "/", {{"prefix", "J"}, {"max-keys", "2"}}}),
+                EndsWith("=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7"));
+    EXPECT_THAT(signature_of({"PUT",
+                              "",
+                              "/test$file.text",
+                              {},
+                              {{"date", "Fri, 24 May 2013 00:00:00 GMT"},
+                               {"x-amz-storage-class", "REDUCED_REDUNDANCY"}},
+                              "Welcome to Amazon S3."}),
+                EndsWith("=98ad721746da40c64f1a55b78f14c238d841ea1380cd77a1b5971af0ece108bd"));
+}
+
+constexpr std::string_view list_reply =
+    "<ListBucketResult xmlns=\"x\"><Prefix>a</Prefix><IsTruncated>true</IsTruncated>"
+    "<NextContinuationToken>1/2+=</NextContinuationToken><Contents><Key>a&amp;&#x62;&#99;&x</Key><Size>7</"
+    "Size>"
+    "</Contents><CommonPrefixes><Prefix>a&amp;/</Prefix></CommonPrefixes></ListBucketResult>";
+
+TEST(S3Replies, AListCountsOnlyWhenItIsWhole) {
+    const ListPage page = parse_list_page(list_reply).value_or(ListPage{});
+    EXPECT_THAT(page.objects, ElementsAre(Pair("a&/", 0), Pair("a&bc&x", 7)));
+    EXPECT_EQ(page.next_token, "1/2+=");
+    for (std::size_t size = 0; size < list_reply.size(); ++size)
+        EXPECT_FALSE(parse_list_page(list_reply.substr(0, size)));
+    EXPECT_FALSE(parse_list_page("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"));
+}
+
+TEST(S3Replies, ErrorsNameTheCauseAndWhetherItMayPass) {
+    const auto error = [](long status, const std::string& name) {
+        return error_of({status, "<Error><Code>" + name + "</Code><Region>eu-west-1</Region></Error>"});
+    };
+    EXPECT_THAT(error(403, "RequestTimeTooSkewed").message, HasSubstr("clock"));
+    EXPECT_THAT(error(400, "AuthorizationHeaderMalformed").message, HasSubstr("AWS_REGION=eu-west-1"));
+    EXPECT_EQ(error(404, "NoSuchKey").code, Code::name_not_found);
+    EXPECT_EQ(error(404, "").code, Code::invalid_argument);  // It is no proof that an object is gone.
+    EXPECT_EQ(error(403, "").code, Code::permission_denied);
+    for (const long status : {307, 408, 429, 500, 503})
+        EXPECT_EQ(error(status, "").code, Code::unavailable);
+    EXPECT_EQ(error(400, "RequestTimeout").code, Code::unavailable);
+}
+
+constexpr std::string_view profile_file =
+    "; mine\r\n[default]\r\nregion=a\r\n[ profile  dr ] # second\r\nREGION = \"b\" ; here\r\n"
+    "aws_secret_access_key = x#y=z\r\ns3 =\r\n  addressing_style = path\r\n[other]\r\nregion: c";
+
+TEST(AwsProfiles, AreReadAsPeopleSaveThem) {
+    EXPECT_THAT(*parse_profile(profile_file, "dr"),
+                ElementsAre(Pair("aws_secret_access_key", "x#y=z"), Pair("region", "b"),
+                            Pair("s3.addressing_style", "path")));
+    EXPECT_THAT(*parse_profile(profile_file, "default"), ElementsAre(Pair("region", "a")));
+    EXPECT_THAT(parse_profile("[a]\n\nsecret", "b").error().message, HasSubstr("line 3 "));
+}
+
+TEST(BucketUrls, NameAnOriginAPathAndAPrefix) {
+    const auto address_of = [](std::string_view url, std::map<std::string, std::string> variables = {}) {
+        variables.insert(
+            {{"HOME", "/nonexistent"}, {"AWS_ACCESS_KEY_ID", "i"}, {"AWS_SECRET_ACCESS_KEY", "s"}});
+        const Result<BucketSettings> found =
+            bucket_settings(url, [&](const char* name) { return variables[name]; });
+        return found ? found->origin + found->path + ' ' + found->prefix : "error";
+    };
+    EXPECT_EQ(address_of("s3://b"), "https://b.s3.us-east-1.amazonaws.com ");
+    EXPECT_EQ(address_of("s3://b.c//x/y", {{"AWS_REGION", "cn-north-1"}}),
+              "https://s3.cn-north-1.amazonaws.com.cn/b.c x/y/");
+    EXPECT_EQ(address_of("s3://b/x/?region=r", {{"AWS_REGION", "other"}}), "https://b.s3.r.amazonaws.com x/");
+    EXPECT_EQ(address_of("s3://b", {{"AWS_ENDPOINT_URL", "http://h:9/"}}), "http://h:9/b ");
+    EXPECT_EQ(address_of("s3://b?endpoint=h:443"), "https://h/b ");
+    EXPECT_EQ(address_of("s3://b?endpoint=h&path-style=false", {{"AWS_ENDPOINT_URL_S3", "other"}}),
+              "https://b.h ");
+    for (const char* wrong : {"s3://", "s3://id:secret@b", "s3://b?regoin=r", "s3://b?path-style=1",
+                              "s3://b?profile=p", "s3://b?endpoint=ftp://h", "s3://b?endpoint=https://h/b"})
+        EXPECT_EQ(address_of(wrong), "error") << wrong;
+}
+
+Segment segment_of(std::uint64_t after, std::uint64_t last, std::uint64_t previous_epoch,
+                   std::uint64_t epoch) {
+    return {{Index{after}, previous_epoch}, {Index{last}, epoch}, Moment{5}, 6, true};
+}
+
+TEST(OffsiteNames, AChainFollowsOneHistoryThroughOverlaps) {
+    const std::array segments{segment_of(0, 9, 1, 1), segment_of(9, 12, 7, 7), segment_of(5, 20, 1, 1),
+                              segment_of(20, 30, 1, 2), segment_of(31, 40, 2, 2)};
+    std::vector<std::uint64_t> ends;
+    for (wire::LogPlace end{Index{3}, 1}; const Segment* next = next_segment(segments, end); end = next->last)
+        ends.push_back(next->last.index.value);
+    EXPECT_THAT(ends, ElementsAre(9, 20, 30));
+    EXPECT_EQ(next_segment(segments, {Index{25}, 1}), nullptr);
+    EXPECT_GT(name_of(segments[1]), name_bound(Index{11}));
+    EXPECT_LT(name_of(segments[1]), name_bound(Index{12}));
+    EXPECT_TRUE(parse_segment(name_of(segments[3])).value_or(Segment{}).continues({Index{20}, 1}));
+    EXPECT_FALSE(parse_segment(name_of(segments[3]) + ".new"));
+}
+
+TEST(OffsiteNames, NeverChangeSinceBucketsKeepThem) {
+    EXPECT_EQ(folder_of(ClusterId{0xa}, 0xb), "000000000000000a-000000000000000b/");
+    EXPECT_EQ(name_of(segment_of(1, 12, 3, 0xe)),
+              "00000000000000000012-2-000000000000000e-0000000000000003-5-0000000000000006.kva.age");
+    EXPECT_EQ(name_of({{Index{12}, 0xe}, Moment{5}, Revision{7}, 6, true, true}, 2, true),
+              "00000000000000000012-000000000000000e-5-7-0000000000000006-start-000002-last.kvb.age");
+}
+
+TEST(OffsiteNames, ABaseCountsOnlyWithAllOfItsParts) {
+    std::vector<Base> bases;
+    const auto add = [&](std::uint64_t index, std::initializer_list<std::uint64_t> parts) {
+        for (const std::uint64_t part : parts)
+            EXPECT_TRUE(
+                add_base_part(bases, name_of({{Index{index}, 1}, Moment(index)}, part, part == 3), 10));
+    };
+    add(1, {1, 2, 3});
+    add(2, {1, 2, 3});
+    add(3, {1, 3});
+    add(4, {1, 2});
+    EXPECT_EQ(newest_base(bases), &bases[1]);
+    EXPECT_EQ(newest_base(bases, Moment{1}), &bases[0]);
+    EXPECT_EQ(newest_base(bases, Moment{0}), nullptr);
+    EXPECT_EQ(bases[1].bytes, 30U);
+}
+
+TEST(OffsiteParsers, SurviveMutatedInput) {
+    const age::Identity identity = age::new_identity();
+    const std::array recipients{recipient_of(identity)};
+    Random random(103);
+    for (const std::string& sample :
+         {std::string(list_reply), std::string(profile_file), text_of(identity),
+          age::encrypt("plain", recipients), name_of(segment_of(1, 2, 3, 4)), name_of({}, 1, true)}) {
+        for (int round = 0; round < 500; ++round) {
+            std::string input = sample;
+            input.replace(random.below(input.size()), random.below(4),
+                          sample.substr(random.below(sample.size()), random.below(9)));
+            check_any_input(input, identity);
+        }
+    }
+}
+
+}  // namespace
+}  // namespace kvbus::kvctl::offsite
