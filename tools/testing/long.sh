@@ -38,6 +38,10 @@ long_proofs=(
     'env -C ../tests/system KVBUS_TEST_SEEDS=30 KVBUS_TEST_STATE_MB=500 /usr/bin/python3 -B -m unittest disk.small_disk_test'
     'env -C ../tests/system KVBUS_TEST_RESTORES=10 /usr/bin/python3 -B -m unittest undo.kubernetes_test'
     'env -C ../tests/system KVBUS_TEST_MISTAKES=100 /usr/bin/python3 -B -m unittest undo.mistakes_test'
+    'env -C ../tests/system KVBUS_TEST_DISASTERS=10 /usr/bin/python3 -B -m unittest offsite.kubernetes_test'
+    'env -C ../tests/system KVBUS_TEST_SEEDS=5 KVBUS_TEST_MOMENTS=100 /usr/bin/python3 -B -m unittest offsite.histories_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest offsite.long_outage'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest offsite.large_state'
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 3600'
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 600 --members 5'
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 3600 --witness'
@@ -119,14 +123,14 @@ long_tests() {
     [[ ${chosen[*]} != *kubelet* ]] || install_packages qemu-system-x86 e2fsprogs python3-yaml "${packages_to_bundle[@]}"
     [[ ! ${chosen[*]} =~ kubernetes_storage|end_to_end ]] || install_packages xz-utils debian-archive-keyring
     [[ ${chosen[*]} != *manual.clients* ]] || command -v npm >/dev/null || install_packages npm
-    if [[ ${chosen[*]} =~ etcd|migration|clients|undo|small_disk|backups|overload|catch_up ]]; then
+    if [[ ${chosen[*]} =~ etcd|migration|clients|undo|small_disk|backups|overload|catch_up|offsite ]]; then
         install_packages "${packages_of_etcds_tests[@]}" python3-etcd3 python3-etcd3gw patroni postgresql
         tools/comparison/prepare etcdctl
     fi
     step 'release build'
     configure release -DKVBUS_TESTS=ON
     build release all
-    [[ ${chosen[*]} != *large_member* ]] || run_command tools/comparison/prepare etcd
+    [[ ! ${chosen[*]} =~ large_member|offsite.large ]] || run_command tools/comparison/prepare etcd
     [[ ! ${chosen[*]} =~ catch_up|overload.grid ]] || run_command tools/comparison/fetch_reference_etcd build/reference-etcd
     [[ ${chosen[*]} != *overload* ]] || run_command tools/comparison/prepare disks
     if [[ ${chosen[*]} =~ releases|renewal|systemd ]]; then

@@ -17,7 +17,7 @@ MAPS = "/api/v1/namespaces/default/configmaps"
 class ApiServers:
     """A mixin for a MemberCase. An API server uses one member, and has that member's name."""
 
-    def start_apiservers(self, names):
+    def start_apiservers(self, names, first_map="first"):
         issue_host(self, "api")
         (self.dir / "tokens").write_text("token,admin,1,system:masters\n")
         self.tls, self.api_ports = ssl.create_default_context(cafile=self.dir / "ca.crt"), {}
@@ -27,7 +27,7 @@ class ApiServers:
                             f"--secure-port {self.api_ports[name]} --advertise-address 192.0.2.1 --endpoint-reconciler-type none "
                             "--tls-cert-file api.crt --tls-private-key-file api.key --token-auth-file tokens --service-account-key-file api.crt "
                             "--service-account-signing-key-file api.key --service-account-issuer https://issuer.invalid --service-cluster-ip-range 10.96.0.0/24")
-            wait_for(lambda: self.create(name, f"first-{name}"), self.logs)
+            wait_for(lambda: self.create(name, f"{first_map}-{name}"), self.logs)
 
     def request(self, name, body=None, timeout=30):
         """Returns None unless the request has succeeded."""

@@ -163,4 +163,7 @@ class UnderSystemd(unittest.TestCase):
         machine.sh("echo 'http-public = true' >> /etc/kvbus/n1.toml; systemctl reload kvd@n1")
         wait_for(lambda: machine.sh(page.format("/metrics")) == "200", machine.journal)
         machine.sh("cp /etc/kvbus/n1.key /etc/kvbus/kvd.key; systemctl start kvbus-backup; ls /var/lib/kvbus-backup/*.kvb")
+        machine.sh("printf 'URL=/var/lib/copy\\nRECIPIENT=%s\\n' $(kvctl offsite keygen offsite.key) >/etc/kvbus/offsite.env; mkdir /etc/systemd/system/kvbus-offsite.service.d; "
+                   "printf '[Service]\\nStateDirectory=copy\\n' >/etc/systemd/system/kvbus-offsite.service.d/copy.conf; systemctl enable --now kvbus-offsite")
+        wait_for(lambda: machine.attempt("kvctl snapshot verify /var/lib/copy --identity offsite.key").returncode == 0, machine.journal)
         machine.sh("apt-get remove -y kvbus; ! systemctl is-active 'kvd*'; ls /var/lib/kvbus/n1/DURABLE")

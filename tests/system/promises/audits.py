@@ -9,6 +9,7 @@ from harness.cluster import PATIENCE, wait_for
 from harness.remnants import files_with
 from promises.layouts import older_member
 from promises.limits import small_disk
+from promises.loads import off_site_copy
 from promises.observations import NoService, Period
 
 METRIC_AGE_SECONDS = 2  # Members publish their metrics once a second.
@@ -114,6 +115,19 @@ def an_erased_value_is_nowhere(played):
         played.wait(is_gone, lambda: f"the erased value to leave {files()}")
 
 
+def the_off_site_copy_keeps_up(played):
+    """It gets every acknowledged write while the load goes on, and its log gives the members' state hashes."""
+    if off_site_copy not in played.plan.choices:
+        return
+    cluster, acknowledged = played.cluster, json.loads(played.run_kvctl("put copied yes -w json"))["header"]["revision"]
+
+    def is_copied():
+        replayed = cluster.attempt("kvctl snapshot replay newest.kvb --overwrite --from copy --identity offsite.key -w json")
+        return replayed.returncode == 0 and json.loads(replayed.stdout)["revision"] >= acknowledged
+    played.wait(is_copied, lambda: f"revision {acknowledged} in the off-site copy: {cluster.log('uploader')[-500:]}")
+    cluster.sh("kvctl snapshot verify copy --identity offsite.key")
+
+
 def no_stale_store_is_served_without_an_alarm(played):
     """Members that began from empty or old directories may serve only until they hear a member that knows better."""
     cluster = played.cluster
@@ -132,6 +146,6 @@ def no_stale_store_is_served_without_an_alarm(played):
 
 
 UNDER_LOAD = [every_member_catches_up, members_stay_within_their_budgets, no_member_is_stuck_on_its_disk, undo_reaches_as_far_as_reported,
-              an_erased_value_is_nowhere, any_machine_may_be_lost]  # after the operations
+              an_erased_value_is_nowhere, the_off_site_copy_keeps_up, any_machine_may_be_lost]  # after the operations
 OF_OBSERVATIONS = [every_member_serves, no_write_is_on_one_disk_without_a_failure, writers_wait_before_they_are_refused]  # pure, and all the time
 OF_STALE_DATA = [no_stale_store_is_served_without_an_alarm]  # while `played.stale_members` run from other directories

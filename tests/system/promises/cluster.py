@@ -75,9 +75,12 @@ class DrawnCluster(FaultyCluster):
             self.learners.append(name)
             self.clients[name] = self.client(name)
 
+    @property
+    def endpoints(self):
+        return ",".join(f"http://{HOST}:{self.ports[name]}" for name in self.clients)
+
     def kvctl(self, command):
-        endpoints = ",".join(f"http://{HOST}:{self.ports[name]}" for name in self.clients)
-        return self.attempt(f"kvctl --command-timeout {PATIENCE}s --dial-timeout {PATIENCE}s --endpoints {endpoints} {command}")
+        return self.attempt(f"kvctl --command-timeout {PATIENCE}s --dial-timeout {PATIENCE}s --endpoints {self.endpoints} {command}")
 
     def join(self, name):
         """Starts a new member as a learner."""

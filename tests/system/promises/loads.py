@@ -1,6 +1,11 @@
 """Choices of load. Each gets the round and a random stream, and returns a context in which it runs without end, on a bounded set of keys."""
+import subprocess
+from contextlib import contextmanager
 from functools import partial
 from itertools import count
+
+from promises.choices import needs
+from promises.layouts import older_member
 
 VALUE_BYTES_MAX = 1536 * 1024
 IMPORTERS, IMPORTED_VALUE_BYTES = 30, 100_000
@@ -70,4 +75,19 @@ def large_delete(played, random):
     return played.running([fill_and_delete])
 
 
-LOADS = [steady, import_, largest_values, many_calls, large_delete]
+@needs(lambda plan: older_member not in plan.choices)
+@contextmanager
+def off_site_copy(played, _):
+    """The uploader finds the members that replace the first ones by itself."""
+    cluster = played.cluster
+    recipient = cluster.sh("kvctl offsite keygen offsite.key").strip()
+    with (cluster.dir / "uploader.log").open("ab") as log, subprocess.Popen(
+            ["setpriv", "--pdeathsig=KILL", "kvctl", f"--endpoints={cluster.endpoints}", "offsite", "copy", "copy", f"--recipient={recipient}", "--interval=2s"],
+            stderr=log, cwd=cluster.dir, env=cluster.env) as uploader:
+        try:
+            yield
+        finally:
+            uploader.kill()
+
+
+LOADS = [steady, import_, largest_values, many_calls, large_delete, off_site_copy]
