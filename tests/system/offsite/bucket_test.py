@@ -85,6 +85,19 @@ class Rclone(OffsiteCase):
         self.assertEqual([(form["Action"], form["WebIdentityToken"], form["RoleArn"]) for form in forms], [(["AssumeRoleWithWebIdentity"], ["a.b+c"], ["arn:aws:iam::1:role/r"])])
 
 
+class Listing(OffsiteCase):
+    def test_all_pages_are_read_from_a_server_with_a_private_authority(self):
+        port = start_rclone(self, "--cert=peer.crt", "--key=peer.key")
+        use_bucket(self, port, "site")
+        self.env["AWS_ENDPOINT_URL"] = f"https://{LOOPBACK}:{port}"
+        log = self.dir / "buckets" / BUCKET / "site" / f"{1:016x}-{2:016x}" / "log"
+        log.mkdir(parents=True)
+        for index in range(1, 2101):  # A page has 1,000 names.
+            (log / f"{index:020}-{index}-{3:016x}-{3:016x}-4-{5:016x}.kva").touch()
+        self.says(f"kvctl offsite list {self.url}", 3, "AWS_CA_BUNDLE names the file of a private authority")
+        self.assertIn("0 bases and 2100 segments", self.sh(f"AWS_CA_BUNDLE=ca.crt kvctl offsite list {self.url}"))
+
+
 class SeaweedFs(Rclone):
     start_server = start_seaweedfs
     test_a_web_identity_token_is_exchanged_for_credentials = None  # It accepts only the session tokens of its own service.

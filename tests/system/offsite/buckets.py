@@ -14,11 +14,11 @@ LOOPBACK = "127.0.0.1"
 KEY_ID, SECRET, BUCKET = "test-key", "test/secret+key", "backups"
 
 
-def start_rclone(case):
+def start_rclone(case, *flags):
     """Returns the port. The bucket is the directory `buckets/backups`."""
     port = reserve_ports(1)
     (case.dir / "buckets" / BUCKET).mkdir(parents=True, exist_ok=True)
-    case.spawn("s3", [conda_program("rclone"), "serve", "s3", "buckets", f"--addr={LOOPBACK}:{port}", f"--auth-key={KEY_ID},{SECRET}"], "Starting s3 server")
+    case.spawn("s3", [conda_program("rclone"), "serve", "s3", "buckets", f"--addr={LOOPBACK}:{port}", f"--auth-key={KEY_ID},{SECRET}", *flags], "Starting s3 server")
     return port
 
 

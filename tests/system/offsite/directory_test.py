@@ -26,7 +26,7 @@ class OneMember(OffsiteCase):
 
     def test_the_newest_state_a_time_and_a_revision_come_back(self):
         early = self.write("a", "1")
-        time.sleep(0.2)
+        time.sleep(0.2)  # The moment must lie clearly between two writes.
         moment = time_text(time.time())
         deleted = self.write("a", None)
         last = self.write("b", "2")
@@ -117,7 +117,7 @@ class OneMember(OffsiteCase):
 
     def test_revert_takes_old_values_from_the_copy(self):
         self.write("k", "good")
-        time.sleep(0.2)
+        time.sleep(0.2)  # The moment must lie clearly between two writes.
         moment = time_text(time.time())
         self.write("k", "bad")
         self.await_copied()

@@ -54,7 +54,7 @@ class Histories(OffsiteCase):
         return Write(int(reply["header"]["revision"]), sent, time.time()) if isinstance(reply, dict) else None
 
     def linger(self, seconds_max):
-        time.sleep(self.random.uniform(0, seconds_max))
+        time.sleep(self.random.uniform(0, seconds_max))  # A fault lasts this long.
 
     def kill_the_leader(self):
         self.kill(leader := leader_first(self)[0])

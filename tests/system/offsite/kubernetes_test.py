@@ -76,7 +76,7 @@ class ThreeMembers(ApiServers, OffsiteCase):
     def destroy_site(self):
         """Returns the ConfigMaps that were acknowledged, with their times."""
         writer = Writer(self, lambda number: self.create("n1", f"map-{self.lives}-{number}", timeout=3), pause=0.02)
-        time.sleep(random.uniform(LOST_SECONDS_MAX, LOST_SECONDS_MAX + 10))
+        time.sleep(random.uniform(LOST_SECONDS_MAX, LOST_SECONDS_MAX + 10))  # The disaster comes at any point of the uploader's interval.
         site = [name for name in self.nodes if name != "s3"]
         for name in site:
             self.nodes[name].kill()
@@ -123,7 +123,7 @@ class WithAWitness(ThreeMembers):
         first = len(self.proxy.requests)
         wait_for(lambda: len(self.proxy.requests) > first, self.logs)
         begun, first = time.monotonic(), len(self.proxy.requests)
-        time.sleep(60.5)
+        time.sleep(60.5)  # six intervals
         requests, size = daily_traffic(self.proxy.requests[first:], time.monotonic() - begun)
         print(f"an idle control plane: {requests:,.0f} requests and {size / 1e6:,.0f} MB of log a day")
         self.assertLess(requests, 10_000)
