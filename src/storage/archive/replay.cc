@@ -75,7 +75,7 @@ class Replay {
             look_ahead(archived.entry, *options_.until);
             return {};
         }
-        if (const Result<void> applied = replay_entry(machine_, archived); !applied) {
+        if (Result<void> applied = replay_entry(machine_, archived); !applied) {
             if (applied.error().code != Code::wrong_cluster) return applied;
             return Error{Code::wrong_cluster, fmt::format("entry {} of the archive {} gives another state "
                                                           "than the member had: backup and archive are "

@@ -79,8 +79,8 @@ Result<std::string> describe(const Repository& repository, const std::string& ur
                        std::to_string(segments->size()) + " segments, " + size_text(bytes) + '\n';
     for (const Span& span : spans_of(*bases, *segments)) {
         const std::string from = utc_text(span.from), until = utc_text(span.until);
-        text += "  from " + from + " (revision " + std::to_string(span.first_revision.value) + ") to " +
-                until + '\n';
+        text.append("  from ").append(from).append(" (revision " + std::to_string(span.first_revision.value));
+        text.append(") to ").append(until).append("\n");
         rows.add_row(
             {Rows::text(url), Rows::text(from), Rows::text(until), Rows::number(span.first_revision.value)});
     }

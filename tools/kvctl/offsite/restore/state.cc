@@ -93,6 +93,7 @@ class Replay {
             const std::vector<Segment> chain = plan(segments);
             if (chain.empty()) return replayed;
             std::vector<std::string> names;
+            names.reserve(chain.size());
             for (const Segment& segment : chain)
                 names.push_back(log_folder + name_of(segment));
             Downloads downloads(source_.repository, source_.identities, names);

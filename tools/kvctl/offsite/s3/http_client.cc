@@ -119,7 +119,7 @@ Result<HttpReply> send(const HttpRequest& request, const std::string& ca_file,
     curl_slist* headers = curl.append(nullptr, "Expect:");
     if (!request.headers.contains("content-type")) headers = curl.append(headers, "Content-Type:");
     for (const auto& [name, value] : request.headers)
-        headers = curl.append(headers, (name + ": " + value).c_str());
+        headers = curl.append(headers, (name + ": ").append(value).c_str());
     const std::unique_ptr<curl_slist, decltype(curl.free_all)> freed(headers, curl.free_all);
     const std::string url = request.origin + percent_encoded(request.path, true) +
                             (request.query.empty() ? "" : '?' + query_text(request.query));
