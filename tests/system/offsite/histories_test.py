@@ -31,7 +31,7 @@ class Histories(OffsiteCase):
         self.random, self.values, self.tally = Random(seed), Random(f"{seed}/values"), Counter()
         self.proxy = SpoilingProxy(self, start_rclone(self), seed)
         use_bucket(self, self.proxy.port)
-        self.env |= {"KVD_SNAPSHOT_LOG_BYTES": "1MiB", "KVD_SNAPSHOT_LOG_KEPT": "256KiB"}  # A few seconds without an uploader leave a gap.
+        self.env |= {"KVD_SNAPSHOT_LOG_BYTES": "1MiB", "KVD_SNAPSHOT_LOG_KEPT": "256KiB"}
         self.found_cluster(3)
         self.names, self.clients = list(self.ports), [self.client(name) for name in self.ports]
         self.lease = int(ask(self, "n1", "LeaseGrant", TTL=36_000)["ID"])
@@ -79,6 +79,20 @@ class Histories(OffsiteCase):
         for name in victims:
             self.start_copying(name)
 
+    def lose_a_part_of_the_log(self):
+        """No uploader runs until the members have dropped it from their disks and their memory."""
+        for name in UPLOADERS:
+            self.kill(name)
+        for _ in range(8):
+            ask(self, self.names[0], "Put", key=b"large", value=bytes(500_000))
+            self.linger(0.2)
+        ask(self, self.names[0], "DeleteRange", key=b"large")
+        for name in self.names:
+            self.kill(name)
+            self.start_members(name)
+        for name in UPLOADERS:
+            self.start_copying(name)
+
     def pause_an_uploader(self):
         """If it was the chosen one, both upload for a moment afterwards."""
         process = self.nodes[self.random.choice(UPLOADERS)]
@@ -112,10 +126,19 @@ class Histories(OffsiteCase):
         self.assertLessEqual(int(latest[1]), write.revision)
         return f"--rev {latest[1]}", int(latest[1])
 
-    def check_moment(self, copied_until):
+    def await_new_writes(self):
+        self.writer.await_progress()
+        self.copied = self.writer.acknowledged.copy()
+        self.await_copied(self.names[0])
+
+    def random_write(self):
+        """One that is in the copy, and does not expire during its restore."""
+        while not (writes := [each for each in self.copied if each.sent > time.time() - KEEP_SECONDS * 0.75]):
+            self.await_new_writes()
+        return self.random.choice(writes)
+
+    def check_moment(self, write):
         writes = self.writer.acknowledged.copy()
-        oldest = time.time() - KEEP_SECONDS * 0.75  # The rest is time for the restore.
-        write = self.random.choice([each for each in writes if oldest < each.sent and each.acknowledged < copied_until])
         is_by_time = self.random.random() < 0.5
         revision = self.restored_revision(f"--until {time_text(write.acknowledged)}" if is_by_time else f"--rev {write.revision}")
         self.tally["gap" if isinstance(revision, str) else "time" if is_by_time else "revision"] += 1
@@ -130,17 +153,16 @@ class Histories(OffsiteCase):
             self.assertEqual(revision, write.revision)
 
     def play(self, seed):
-        begun, faults = time.monotonic(), [self.kill_the_leader, self.replace_a_member, self.kill_uploaders, self.pause_an_uploader, self.take_the_bucket_away]
+        begun = time.monotonic()
+        faults = [self.kill_the_leader, self.replace_a_member, self.kill_uploaders, self.lose_a_part_of_the_log, self.pause_an_uploader, self.take_the_bucket_away]
         self.begin(seed)
         while self.tally.total() < MOMENTS:
             for fault in self.random.sample(faults, len(faults)):
                 fault()
                 self.linger(0.5)
-            self.writer.await_progress()
-            copied_until = time.time()
-            self.await_copied(self.names[0])
+            self.await_new_writes()
             for _ in range(MOMENTS_PER_PHASE):
-                self.check_moment(max(copied_until, time.time() - KEEP_SECONDS / 2))
+                self.check_moment(self.random_write())
         last = self.writer.finish()[-1]
         self.await_copied(self.names[0])
         self.assertGreaterEqual(self.restored_revision(""), last.revision)
