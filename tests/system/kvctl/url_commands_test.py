@@ -12,7 +12,7 @@ from kvctl.client_url import ClientUrlCase, certificate
 FOREIGN, ANYBODY, USER, ROOT, NOBODY = range(5)
 REFUSAL = "may not|may see|may read no|log in|refuses this client"
 OFFLINE = {"snapshot status", "snapshot verify", "snapshot restore", "snapshot replay", "snapshot convert", "cluster recover", "context add",
-           "context use", "context list", "context remove", "version", "help", "completion"}
+           "context use", "context list", "context remove", "version", "help", "completion", "offsite keygen", "offsite list"}
 
 
 @dataclass
@@ -63,6 +63,8 @@ ROWS = [
     Row("disk-history erase --yes", ROOT, "Erased"),
     Row("snapshot save $n.$RANDOM.kvb", ROOT, "saved", like_etcdctl=True),
     Row("snapshot rotate backups", ROOT, "kvb"),
+    Row("offsite copy copy --unencrypted", ROOT, "Copied a base", runs_on=True),
+    Row("offsite forget copy", ROOT, "no longer expect"),
     Row("endpoint status --cluster", ANYBODY, "127.0.0.1"),
     Row("endpoint health", ANYBODY, "is healthy"),
     Row("endpoint hashkv", ROOT, "127.0.0.1", like_etcdctl=True),
