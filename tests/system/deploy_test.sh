@@ -45,6 +45,7 @@ test_install() {
 /usr/include/kvbus/watch.h
 /usr/lib/systemd/system/kvbus-backup.service
 /usr/lib/systemd/system/kvbus-backup.timer
+/usr/lib/systemd/system/kvbus-offsite.service
 /usr/lib/systemd/system/kvd.service
 /usr/lib/systemd/system/kvd@.service
 /usr/lib/systemd/system/kvetcd.service
@@ -70,12 +71,14 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/man/man8/kvetcd.8.gz
 /usr/share/doc/kvbus/BACKUP.md
 /usr/share/doc/kvbus/MONITORING.md
+/usr/share/doc/kvbus/OFFSITE.md
 /usr/share/doc/kvbus/CLIENTS.md
 /usr/share/doc/kvbus/CONFIGURATION.md
 /usr/share/doc/kvbus/ETCD.md
 /usr/share/doc/kvbus/INSTALL.md
 /usr/share/doc/kvbus/KUBERNETES.md
 /usr/share/doc/kvbus/KVBUS-ETCD.md
+/usr/share/doc/kvbus/examples/offsite.yaml
 /usr/share/doc/kvbus/examples/statefulset.yaml
 /usr/share/doc/kvbus/LICENSE
 /usr/share/doc/kvbus/LIMITS.md
@@ -181,7 +184,7 @@ test_units() {
     needs systemd-analyze systemd
     install_stage
     local unit complaints
-    for unit in kvd.service kvd@.service kvetcd.service kvbus-backup.service kvbus-backup.timer; do
+    for unit in kvd.service kvd@.service kvetcd.service kvbus-backup.service kvbus-backup.timer kvbus-offsite.service; do
         # systemd looks for the program where the unit says.
         sed "s#^ExecStart=/[^ ]*/kv#ExecStart=$stage/usr/bin/kv#" "$stage/usr/lib/systemd/system/$unit" >"$scratch/$unit"
         complaints=$(systemd-analyze verify --man=no --recursive-errors=no "$scratch/$unit" 2>&1) ||
