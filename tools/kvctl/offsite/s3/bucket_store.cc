@@ -38,6 +38,13 @@ void add_content_md5(HttpRequest& request) {
         request.headers["content-md5"] = base64(std::string(digest.begin(), digest.end()));
 }
 
+// A repeated PUT has the same bytes. But the server may still work on a request that has timed out, and some
+// servers lose an object that two requests write at once.
+bool may_repeat(const HttpRequest& request, const Error& error) {
+    if (error.code == Code::timeout) return request.method != "PUT";
+    return error.code == Code::unavailable;
+}
+
 class BucketStore final : public Store {
   public:
     BucketStore(std::string url, BucketSettings settings, IsCancelled is_cancelled)
@@ -96,7 +103,6 @@ class BucketStore final : public Store {
         return {error.code, "cannot " + doing + " " + url_.substr(0, url_.find('?')) + ": " + error.message};
     }
 
-    // Every request may be repeated: a repeated PUT has the same bytes.
     Result<std::string> call(const char* doing, const HttpRequest& request,
                              const std::function<bool(std::string_view)>& is_whole = {}) {
         const bool is_download = request.method == "GET" && request.query.empty();
@@ -106,8 +112,7 @@ class BucketStore final : public Store {
             if (body && is_whole && !is_whole(*body))
                 body = Error{Code::unavailable, "its reply is cut off, or not of S3"};
             if (body) return body;
-            if (body.error().code != Code::unavailable ||
-                tries == (is_download ? download_tries_max : tries_max))
+            if (!may_repeat(request, body.error()) || tries == (is_download ? download_tries_max : tries_max))
                 return failure(doing, body.error());
             const auto longest = static_cast<std::uint64_t>(first_pause.count())
                                  << std::min(tries, doublings_max);
@@ -144,10 +149,12 @@ class BucketStore final : public Store {
         if (!settings) return settings.error();
         const WebIdentity& web = settings->web_identity;
         const Result<Credentials> found = web.token_file.empty() ? settings->credentials : assume_role(web);
-        // The former credentials may still be valid.
-        if (!found)
-            return found.error().code == Code::unavailable && !credentials_.secret.empty() ? credentials_
-                                                                                           : found;
+        if (!found) {
+            // The former credentials may still be valid.
+            const bool is_transient =
+                found.error().code == Code::unavailable || found.error().code == Code::timeout;
+            return is_transient && !credentials_.secret.empty() ? credentials_ : found;
+        }
         credentials_expiry_ = monotonic_now() + credentials_age_max;
         return credentials_ = *found;
     }

@@ -85,6 +85,7 @@ Error transfer_error(CURLcode code, const std::string& message) {
     if (code == CURLE_ABORTED_BY_CALLBACK) return {Code::closed, "interrupted"};
     if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)
         return invalid_input(message + "; AWS_CA_BUNDLE names the file of a private authority");
+    if (code == CURLE_OPERATION_TIMEDOUT) return {Code::timeout, message};
     return {code == CURLE_URL_MALFORMAT ? Code::invalid_argument : Code::unavailable, message};
 }
 

@@ -31,7 +31,7 @@ struct HttpReply {
 
 // Follows no redirection, and keeps the connection for a later request. Without `ca_file`, the
 // system's authorities apply. Errors: unavailable, invalid_argument (TLS or libcurl is set up wrongly),
-// closed.
+// timeout, closed.
 [[nodiscard]] Result<HttpReply> send(const HttpRequest& request, const std::string& ca_file,
                                      const IsCancelled& is_cancelled);
 

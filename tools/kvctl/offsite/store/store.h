@@ -15,12 +15,14 @@ namespace kvbus::kvctl::offsite {
 constexpr std::size_t object_bytes_max = 256 << 20;
 
 // Names are relative, with / between folders. Errors name the store and the cause: name_not_found (of an
-// object), permission_denied, invalid_argument (the settings are wrong), unavailable (it may pass), io.
+// object), permission_denied, invalid_argument (the settings are wrong), unavailable or timeout (it may
+// pass), io.
 class Store {
   public:
     virtual ~Store() = default;
 
     // The object is durable when it returns, and is never visible in part. After an error it may exist.
+    // After a timeout the write may still be in progress, so the name must not be used again.
     [[nodiscard]] virtual Result<void> put(const std::string& name, std::string_view bytes) = 0;
     [[nodiscard]] virtual Result<std::string> get(const std::string& name) = 0;
     [[nodiscard]] virtual Result<void> remove(const std::string& name) = 0;  // A missing object is no error.

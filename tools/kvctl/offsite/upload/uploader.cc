@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "base/clock.h"
+#include "base/random.h"
 #include "client/extensions.h"
 #include "kvctl/offsite/age/cipher.h"
 #include "kvctl/output.h"
@@ -80,6 +81,8 @@ std::string Uploader::encrypted(std::string plain) const {
 Result<void> Uploader::put(const std::string& name, std::string_view bytes, bool& is_failing) {
     Result<void> stored = repository_->put(name, bytes);
     const std::lock_guard lock(mutex_);
+    // A store that was away may have come back without its newest objects.
+    if (is_failing && stored) next_check_ = {};
     is_failing = !stored;
     return stored;
 }
@@ -158,12 +161,13 @@ void Uploader::send_segments() {
         std::unique_lock lock(mutex_);
         changed_.wait(lock, [this] { return is_stopping_ || !queue_.empty(); });
         if (is_stopping_) return;
-        const Queued& first = queue_.front();  // Only this thread removes it.
+        Queued& first = queue_.front();  // Only this thread removes it, or uses its segment.
         lock.unlock();
         if (const Result<void> sent =
                 put(log_folder + name_of(first.segment), first.bytes, is_sender_failing_);
             !sent) {
             warn(sent.error().message);
+            if (sent.error().code == Code::timeout) first.segment.uploader = random_seed();
             pause(options_.interval / 2);
             continue;
         }
@@ -181,7 +185,7 @@ void Uploader::send_segments() {
 // At the start, it finds where the copy ends. Later it notices objects that somebody else has deleted.
 Result<void> Uploader::check_repository() {
     std::unique_lock lock(mutex_);
-    const bool is_reading = is_reading_;
+    const bool is_reading = is_reading_, had_base = has_base_;
     const std::optional<wire::LogPlace> sent = sent_through_;
     lock.unlock();
     const Result<std::vector<Base>> bases = repository_->bases();
@@ -196,7 +200,7 @@ Result<void> Uploader::check_repository() {
         bytes += next->bytes;
 
     const bool is_broken = base == nullptr || (sent && end.index < sent->index);
-    if (is_broken && is_reading)
+    if (is_broken && had_base)
         warn("objects of " + shown_url(options_.url) + " have vanished; a new base follows");
     lock.lock();
     if (is_broken) {
@@ -277,13 +281,19 @@ Result<void> Uploader::copy_base(bool starts_chain, Index at_least) {
     return {};
 }
 
+bool Uploader::begins_check() {
+    const std::lock_guard lock(mutex_);
+    if (monotonic_now() < next_check_) return false;
+    next_check_ = monotonic_now() + options_.check_interval();
+    return true;
+}
+
 void Uploader::keep_bases() {
-    Instant next_check{};
     Duration base_pause = options_.interval;
     for (Duration wait{}; pause(wait);) {
         wait = options_.interval / reads_per_interval;
         // No base is begun while the store is away, since each may cost a member a snapshot.
-        const bool checks = monotonic_now() >= next_check;
+        const bool checks = begins_check();
         Result<void> done = checks ? check_repository() : Result<void>{};
         std::unique_lock lock(mutex_);
         if (checks) is_base_failing_ = !done;
@@ -301,16 +311,15 @@ void Uploader::keep_bases() {
         if (copies && done) base_pause = options_.interval;
         if (!done) {
             warn(done.error().message);
-            next_check = {};
+            lock.lock();
+            next_check_ = {};
             wait = copies ? base_pause : options_.interval;
             if (copies)
                 base_pause =
                     std::max(options_.interval, std::min(2 * base_pause, options_.check_interval() / 6));
             continue;
         }
-        if (!checks) continue;
-        next_check = monotonic_now() + options_.check_interval();
-        if (options_.keep == Duration{}) continue;
+        if (!checks || options_.keep == Duration{}) continue;
         const Moment now =
             std::min(time_of_day(), started_ + std::chrono::floor<Moment>(monotonic_now() - started_at_));
         const Result<void> expired = repository_->expire(now - std::chrono::ceil<Moment>(options_.keep));

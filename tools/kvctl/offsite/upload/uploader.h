@@ -62,6 +62,7 @@ class Uploader {
     void seal(SegmentBuilder& builder, std::optional<Instant> complete_until);
     void send_segments();
     void keep_bases();
+    [[nodiscard]] bool begins_check();
     [[nodiscard]] Result<void> check_repository();
     [[nodiscard]] std::vector<std::string> endpoints_with(Index applied) const;
     [[nodiscard]] Result<void> copy_base(bool starts_chain, Index at_least);
@@ -91,6 +92,7 @@ class Uploader {
     std::optional<wire::LogPlace> sent_through_;
     std::deque<Queued> queue_;
     std::size_t queued_bytes_ = 0;
+    Instant next_check_{};
     Base last_base_;
     Instant last_base_at_{};
     std::uint64_t bytes_since_base_ = 0;
