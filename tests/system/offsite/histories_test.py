@@ -1,7 +1,7 @@
 """Seeded histories in compressed time: an upload every 100 ms stands for one every ten seconds, so a minute stands for 100.
 
 Members fail and are replaced, two uploaders are killed and paused, old objects expire, and a proxy spoils the requests. Random moments must restore
-exactly, or name their gap. KVBUS_TEST_SEEDS and KVBUS_TEST_MOMENTS set the number of histories, and of moments in each.
+exactly, or name their gap. KVBUS_TEST_SEEDS and KVBUS_TEST_MOMENTS set the number of histories, and of moments in each that must restore.
 """
 import os
 import re
@@ -156,7 +156,9 @@ class Histories(OffsiteCase):
         begun = time.monotonic()
         faults = [self.kill_the_leader, self.replace_a_member, self.kill_uploaders, self.lose_a_part_of_the_log, self.pause_an_uploader, self.take_the_bucket_away]
         self.begin(seed)
-        while self.tally.total() < MOMENTS:
+        # On a slow machine, one fault's gap can fill most of a phase.
+        while self.tally["time"] + self.tally["revision"] < MOMENTS:
+            self.assertLess(self.tally["gap"], 3 * MOMENTS)
             for fault in self.random.sample(faults, len(faults)):
                 fault()
                 self.linger(0.5)
@@ -172,7 +174,6 @@ class Histories(OffsiteCase):
         self.sh(f"kvctl snapshot verify '{self.url}'")
         requests = Counter(method for method, *_ in self.proxy.requests)
         print(f"seed {seed}: {(time.monotonic() - begun) / 36:.1f} compressed hours, {last.revision} revisions, {dict(self.tally)}, {dict(requests)}", flush=True)
-        self.assertLess(self.tally["gap"], 0.7 * MOMENTS)
 
 
 for each_seed in range(1, SEEDS + 1):

@@ -56,7 +56,11 @@ class ThreeMembers(ApiServers, OffsiteCase):
 
     def start_site(self):
         self.lives += 1
-        self.bootstrap(self.names, *self.member_flags)
+        if self.lives > 1 and "w" in self.names:
+            self.bootstrap(self.names[:-1], *self.member_flags, absent=["w"])
+            self.run_member("w", *self.first_start("w", self.names), *self.member_flags, "--initial-cluster-state=existing")
+        else:
+            self.bootstrap(self.names, *self.member_flags)
         self.model = Model(self, "n1")
         self.start_apiservers(["n1"], first_map=f"life-{self.lives}")
         self.kubectl = f"{kubernetes_program('kubectl')} --kubeconfig kubeconfig"
