@@ -6,6 +6,7 @@
 #include <sstream>
 #include <string>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include <fmt/format.h>
@@ -18,6 +19,7 @@
 #include "storage/data_dir.h"
 #include "storage/durable_file.h"
 #include "storage/errors.h"
+#include "storage/read_ahead.h"
 #include "storage/snapshot_files.h"
 #include "wire/limits.h"
 #include "wire/portable_manifest.h"
@@ -69,6 +71,29 @@ Result<void> copy_chunks(wire::BackupReader& reader, const wire::BackupHead& hea
     return files.sync(head.manifest.meta.id);
 }
 
+// A second thread writes the chunks, while this one encodes the next ones.
+Result<wire::SnapshotManifest> store_image(SnapshotFiles& files, const wire::SnapshotManifest& expected,
+                                           const ImageSource& image, const RestoreOptions& options) {
+    constexpr std::size_t chunks_ahead_max = 4;
+    ReadAhead<std::optional<wire::SnapshotChunk>> chunks(chunks_ahead_max);
+    Result<void> stored;
+    std::jthread writing([&] {
+        while (const std::optional<wire::SnapshotChunk> chunk = chunks.pop()) {
+            stored = files.store(*chunk);
+            if (!stored) return chunks.close();
+        }
+    });
+    std::uint64_t bytes = 0;
+    auto manifest = encode_image(expected.meta, image, [&](wire::SnapshotChunk chunk) {
+        bytes += chunk.bytes.size();
+        if (chunks.push(std::move(chunk))) options.progress(bytes, expected.bytes);
+    });
+    (void)chunks.push(std::nullopt);
+    writing.join();
+    if (manifest && !stored) return stored.error();
+    return manifest;
+}
+
 // The new cluster's id derives from this record, and each member may have converted etcd's snapshot by
 // itself.
 std::string restore_record(wire::BackupHead head) {
@@ -112,13 +137,11 @@ Result<wire::BackupHead> restore(wire::BackupHead head, const ImageSource& image
     if (auto made = make_empty_dir(options.dir); !made.ok()) return made.error();
     SnapshotFiles files(options.dir);
     Result<void> stored;
-    std::uint64_t bytes = 0;
-    auto manifest = encode_image(head.manifest.meta, image, [&](const wire::SnapshotChunk& chunk) {
-        if (stored.ok()) stored = files.store(chunk);
-        options.progress(bytes += chunk.bytes.size(), head.manifest.bytes);
-    });
-    if (!manifest.ok()) stored = manifest.error();
-    if (stored.ok()) head.manifest = std::move(*manifest);
+    if (auto manifest = store_image(files, head.manifest, image, options)) {
+        head.manifest = std::move(*manifest);
+    } else {
+        stored = manifest.error();
+    }
     if (stored.ok()) stored = bump(head.manifest.header, options.bump);
     if (stored.ok()) stored = files.sync(head.manifest.meta.id);
     if (stored.ok()) stored = write_durable_file(options.dir, file_name, restore_record(head));

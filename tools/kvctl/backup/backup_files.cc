@@ -1,7 +1,13 @@
 #include "kvctl/backup/backup_files.h"
 
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
+#include <thread>
+
+#include <malloc.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "client/extensions.h"
 #include "client/part_file.h"
@@ -10,6 +16,7 @@
 #include "kvctl/interruption.h"
 #include "kvctl/output.h"
 #include "kvctl/progress.h"
+#include "storage/read_ahead.h"
 #include "wire/image_verifier.h"
 
 namespace kvbus::kvctl {
@@ -22,6 +29,31 @@ Error no_standard_output() {
             "that, or write ./- for a file of this name"};
 }
 
+// Most of the time of a large load goes into page faults. A member gets huge pages by starting again with a
+// variable of glibc (kvd/huge_pages.h); kvctl instead marks as much of its heap as the state will take.
+void use_huge_pages(std::uint64_t state_bytes) {
+    constexpr std::uint64_t state_bytes_min = 64 << 20;
+    if (state_bytes < state_bytes_min) return;
+    // The block must come from the heap, and stay there when it is freed.
+    mallopt(M_MMAP_MAX, 0);
+    mallopt(M_TRIM_THRESHOLD, -1);
+    const auto page_bytes = static_cast<std::size_t>(getpagesize());
+    void* const block = std::aligned_alloc(page_bytes, state_bytes / page_bytes * page_bytes);
+    if (block != nullptr) madvise(block, state_bytes / page_bytes * page_bytes, MADV_HUGEPAGE);
+    std::free(block);
+}
+
+constexpr std::size_t chunks_ahead_max = 4;
+using NextChunk = Result<std::optional<wire::SnapshotChunk>>;  // Nothing after the last chunk.
+
+NextChunk next_plain_chunk(wire::BackupReader& reader) {
+    NextChunk chunk = reader.next();
+    if (!chunk || !*chunk) return chunk;
+    Result<wire::SnapshotChunk> plain = decompressed(std::move(**chunk));
+    if (!plain) return plain.error();
+    return std::optional(std::move(*plain));
+}
+
 // `Image` is wire::ImageReader or wire::ImageVerifier.
 template <class Image>
 auto read_image(wire::BackupReader& reader, const wire::SnapshotManifest& manifest)
@@ -29,14 +61,24 @@ auto read_image(wire::BackupReader& reader, const wire::SnapshotManifest& manife
     if (const Result<void> known = wire::check_level(manifest); !known) write_warning(known.error().message);
     Progress progress("MiB verified", wire::backup_bytes(reader.encoded_head(), manifest) >> 20);
     Image image(machine::Limits{}, manifest);
-    for (;;) {
-        auto chunk = reader.next();
-        if (!chunk.ok()) return chunk.error();
+    storage::ReadAhead<NextChunk> ahead(chunks_ahead_max);
+    const std::jthread reading([&] {
+        for (bool has_more = true; has_more;) {
+            NextChunk chunk = next_plain_chunk(reader);
+            has_more = chunk && *chunk;
+            if (!ahead.push(std::move(chunk))) return;
+        }
+    });
+    for (std::uint64_t bytes = 0;;) {
+        const NextChunk chunk = ahead.pop();
+        if (!chunk) return chunk.error();
         if (!*chunk) return image.finish();
-        const Result<wire::SnapshotChunk> plain = decompressed(std::move(**chunk));
-        if (!plain.ok()) return plain.error();
-        if (auto added = image.add(plain->name, plain->bytes); !added.ok()) return added.error();
-        progress.at(reader.plain_offset() >> 20);
+        if (auto added = image.add((*chunk)->name, (*chunk)->bytes); !added.ok()) {
+            ahead.close();
+            return added.error();
+        }
+        bytes += (*chunk)->bytes.size();
+        progress.at(bytes >> 20);
     }
 }
 
@@ -64,6 +106,7 @@ Result<LoadedBackup> load_backup(std::istream& in) {
     wire::BackupReader reader(in);
     auto head = reader.head();
     if (!head.ok()) return head.error();
+    use_huge_pages(head->manifest.bytes);
     auto machine = read_image<wire::ImageReader>(reader, head->manifest);
     if (!machine.ok()) return machine.error();
     return LoadedBackup{std::move(*head), std::move(*machine)};
