@@ -37,8 +37,8 @@ void add_methods(Exposition& page, const CallMeter& calls) {
             page.sample(name, labels_of(method), calls.of(method).*figure);
     };
     add("grpc_server_started_total", "Calls that began, by gRPC or JSON.", &MethodStats::started);
-    add("grpc_server_msg_received_total", "Requests of those calls.", &MethodStats::messages_received);
-    add("grpc_server_msg_sent_total", "Replies of those calls.", &MethodStats::messages_sent);
+    add("grpc_server_msg_received_total", "Messages from clients.", &MethodStats::messages_received);
+    add("grpc_server_msg_sent_total", "Messages sent to clients.", &MethodStats::messages_sent);
     page.describe(handled, "counter", "Calls that ended, by their status code.");
     for (const Method& method : all_methods()) {
         const std::string labels = labels_of(method);
@@ -115,7 +115,7 @@ void add_gateway(Exposition& page, const Gateway& gateway) {
                gateway.cluster.has_leader() ? 1 : 0);
     page.gauge("etcd_server_version", "The version of etcd's API.", 1,
                fmt::format(R"(server_version="{}")", etcd_version));
-    page.gauge("etcd_cluster_version", "The same without its patch number.", 1,
+    page.gauge("etcd_cluster_version", "The major and minor version of etcd's API.", 1,
                fmt::format(R"(cluster_version="{}")", etcd_version.substr(0, etcd_version.rfind('.'))));
     page.counter("etcd_server_health_success", "Checks of /health that passed.",
                  shared.meter.passed_health_checks);
@@ -193,7 +193,7 @@ void add_store(Exposition& page, const wire::NodeStatus& node, std::uint64_t gat
 
 void add_links(Exposition& page, const wire::NodeStatus& node) {
     constexpr std::string_view active = "etcd_network_active_peers";
-    page.describe(active, "gauge", "1 while this member hears from that one.");
+    page.describe(active, "gauge", "1 while this member hears from the peer.");
     for (const PeerStatus& peer : node.peers)
         page.sample(active,
                     fmt::format(R"(Local="{:x}",Remote="{:x}")", node.header.node.value, peer.id.value),

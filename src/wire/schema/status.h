@@ -189,8 +189,8 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
        gauge("memory_budget_bytes", "The memory that the process may take."));
     io("memory_pressure", status.memory_pressure,
        gauge("memory_pressure",
-             "0: none; 1: caches shrink; 2: history is dropped; 3: writers are slowed; 4: writes are "
-             "rejected."));
+             "0: none; 1: caches shrink; 2: buffers yield, then history is compacted; 3: writers are "
+             "slowed; 4: writes are rejected."));
     io("saved_replies_bytes", status.saved_replies_bytes,
        gauge("saved_replies_bytes", "Replies saved for retries; a part of the state."));
     io("fragmented_bytes", status.fragmented_bytes,
