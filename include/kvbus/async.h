@@ -35,7 +35,7 @@ namespace kvbus {
 // for it.
 class AsyncClient {
     template <class Options>
-    static inline const Options no_options{};  // This avoids a braced temporary; see above.
+    static inline const Options no_options{};  // Avoids a braced temporary; see above.
     template <class>
     struct ValueOf;
     template <class T>
@@ -156,7 +156,7 @@ class AsyncClient {
     requires(!std::is_invocable_v<Work&>) auto run(Work work) {
         std::stop_source source;
         Future<typename ValueOf<std::invoke_result_t<Work&, std::stop_token>>::Type> future([&](auto done) {
-            // Its parameters end with the call, whereas captures would live until the worker is removed.
+            // The parameters end with the call, whereas captures would live until the worker is removed.
             // NOLINTBEGIN(performance-unnecessary-value-param)
             const auto body = [source, closing = closing_.get_token()](Work own_work,
                                                                        decltype(done) own_done) mutable {
@@ -174,7 +174,7 @@ class AsyncClient {
         return future;
     }
 
-    // These use run(), and `visit` is called on that thread.
+    // Scans use run(), and `visit` is called on that thread.
     Future<Header> scan(std::string_view key, const GetOptions& options,
                         std::function<bool(std::vector<KeyValue>&)> visit) {
         return run([this, key = std::string(key), options, visit = std::move(visit)] {
@@ -198,7 +198,7 @@ class AsyncClient {
     Client& client_;
     std::stop_source closing_;
     std::mutex mutex_;
-    std::list<std::future<void>> workers_;  // It is declared last, since its destructor waits for the work.
+    std::list<std::future<void>> workers_;  // Declared last, since its destructor waits for the work.
 };
 
 }  // namespace kvbus

@@ -66,7 +66,7 @@ struct SnapshotTaken {
     std::string manifest;        // If empty, the snapshot is not ready; repeat the call with at_least.
 };
 struct ChunkPlace {
-    std::uint64_t snapshot = 0;  // its id, as the manifest has it
+    std::uint64_t snapshot = 0;  // the id in the manifest
     std::uint8_t section = 0;
     std::uint32_t number = 0;
 };

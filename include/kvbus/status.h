@@ -81,7 +81,7 @@ struct EndpointStatus {
     bool is_open_to_network = false;  // a port without keys listens beyond loopback
     // Counts since the start: connections with unknown keys, and requests without a key or a permission.
     std::uint64_t refused_connections = 0, refused_requests = 0;
-    // These describe the unauthenticated port (kvd --listen-plain), and are 0 without that port.
+    // Use of the unauthenticated port (kvd --listen-plain); 0 without that port.
     std::uint64_t plain_connections = 0;  // open now
     std::uint64_t plain_idle_ms = 0;      // since its last request, or since the start
     std::string plain_client;             // the address that sent that request
