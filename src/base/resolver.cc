@@ -24,7 +24,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration retry_delay_min = 30s;  // After this time, a second look-up starts beside a hanging one.
-// These are the connect timeouts of two passes over a host's addresses. The second is for a distant host.
+// Connect timeouts of the two passes over a host's addresses. The second is for a distant host.
 constexpr std::array<std::chrono::milliseconds, 2> connecting_times{300ms, 3s};
 
 using Addresses = std::unique_ptr<addrinfo, void (*)(addrinfo*)>;

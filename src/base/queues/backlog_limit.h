@@ -21,7 +21,7 @@ constexpr Duration patient_timeout_min = std::chrono::seconds{15};
 class BacklogLimit {
   public:
     static constexpr std::uint64_t burst_seconds = 7;  // what etcd allows a request
-    // This applies in a lasting overload. It is worked off within 5 s beside a load of 75 %.
+    // The limit in a lasting overload. Such a backlog is worked off within 5 s at a load of 75 %.
     static constexpr std::uint64_t overload_seconds = 1;
     // Callers that repeat refused work would keep the short limit up, so an overload has to be proved anew.
     static constexpr Duration overload_time_max = std::chrono::seconds{20};

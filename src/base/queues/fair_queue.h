@@ -34,7 +34,7 @@ class FairQueue {
     };
 
   public:
-    // It is valid until its item leaves the queue.
+    // An item's place in the queue, valid until the item leaves.
     struct Position {
         Flow flow;
         typename std::list<Entry>::iterator entry;

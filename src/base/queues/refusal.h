@@ -8,7 +8,7 @@
 namespace kvbus {
 
 enum class Refusal : std::uint8_t {
-    // Those of etcd's API.
+    // Refusals by etcd's API.
     backlog,
     overload,
     stall,
@@ -18,7 +18,7 @@ enum class Refusal : std::uint8_t {
     workers,
     streams,
     by_node,
-    // Those of a node. A client of the node, such as etcd's API, repeats most of these by itself.
+    // Refusals by a node. A client of the node, such as etcd's API, retries most of them by itself.
     late_write,
     node_memory,
     node_limit,
