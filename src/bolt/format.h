@@ -18,7 +18,7 @@ constexpr std::uint64_t magic = 0xed0cdaed, format_version = 2;
 constexpr std::size_t usual_page_bytes = 4096;
 constexpr std::size_t page_head_bytes = 16, element_bytes = 16, bucket_head_bytes = 16;
 constexpr std::uint64_t branch_page = 1, leaf_page = 2, meta_page = 4, free_list_page = 16;
-constexpr std::uint64_t bucket_flag = 1;  // It marks a leaf element whose value is a bucket.
+constexpr std::uint64_t bucket_flag = 1;  // Marks a leaf element whose value is a bucket.
 
 // FNV-1a.
 constexpr std::uint64_t hash_of_meta(std::string_view meta) {

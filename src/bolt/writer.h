@@ -17,7 +17,7 @@ using PageId = std::uint64_t;
 
 // The contents of a meta page.
 struct FileRoot {
-    PageId root = 0;  // This tree has the buckets.
+    PageId root = 0;  // Root page of the tree of buckets.
     std::uint64_t pages = 0;
     std::uint64_t transaction = 1;
     bool has_free_list = true;

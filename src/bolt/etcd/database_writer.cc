@@ -136,7 +136,7 @@ class DatabaseWriter::Pass {
     Writer writer_;
     machine::StateView::Cursor records_{view_};
     machine::StateView::Leases::const_iterator lease_ = view_.leases().begin();
-    Revision revision_;  // These two are of the last record.
+    Revision revision_;  // With sub_revision_, the position of the last record written.
     std::uint64_t sub_revision_ = 0;
     std::string head_;
     PageId keys_ = 0, root_ = 0;  // Each is 0 until its tree is finished.

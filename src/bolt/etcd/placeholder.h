@@ -1,7 +1,7 @@
 // The file that kvbus-etcd keeps at member/snap/db while it runs, since scripts look for one there. Pure.
 //
-// It is a valid bbolt file, which `etcdutl defrag` accepts. Its records are malformed on purpose, so that
-// neither etcd nor kvbus takes a copy of it for an empty store.
+// The placeholder is a valid bbolt file, which `etcdutl defrag` accepts. Its records are malformed on
+// purpose, so that neither etcd nor kvbus takes a copy of it for an empty store.
 #pragma once
 
 #include <string>

@@ -24,7 +24,7 @@ struct EtcdSnapshot {
     [[nodiscard]] Result<void> for_each_record(const VisitRecord& visit) const;
 
     Reader file;
-    std::string_view pages;  // These are the bytes without a trailing SHA-256.
+    std::string_view pages;  // The file's bytes, without a trailing SHA-256.
     Revision compacted{};    // Compacted records may still be in the file.
     std::vector<EtcdLease> leases{};
 };

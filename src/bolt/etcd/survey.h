@@ -8,9 +8,9 @@ namespace kvbus::bolt {
 struct Survey {
     Revision revision{1};
     std::uint64_t keys = 0;
-    std::uint64_t memory_bytes = 0;  // It counts the live keys and the leases.
+    std::uint64_t memory_bytes = 0;  // Memory for the live keys and the leases.
     std::uint64_t events = 0;
-    std::uint64_t history_bytes = 0;  // It counts the events, and the values that they have replaced.
+    std::uint64_t history_bytes = 0;  // Memory for the events, and the values that they have replaced.
     std::size_t longest_value_bytes = 0;
 };
 

@@ -116,7 +116,7 @@ class UsersReader {
     }
 
     AuthState state_;
-    std::set<std::string, std::less<>> role_names_;  // These are etcd's names.
+    std::set<std::string, std::less<>> role_names_;  // Names of the roles read so far, as etcd spells them.
 };
 
 }  // namespace
