@@ -119,7 +119,7 @@ std::string Connections::address_of(std::uint32_t id) const {
 }
 
 bool Connections::close(Instant now, std::uint32_t id) {
-    update(now);  // Its descriptor may be another connection's by now.
+    update(now);  // The descriptor may belong to another connection by now.
     if (descriptors_.contains(id)) end(descriptors_.at(id));
     return descriptors_.contains(id);
 }

@@ -53,7 +53,7 @@ class Listener {
         }
     }
 
-    // These two describe the sender of the message whose last part on_part() is handling.
+    // The next two functions describe the sender of the message whose last part on_part() is handling.
     [[nodiscard]] std::string_view key() const {
         return user_id_.substr(0, has_keys_ ? wire::key_text_bytes : caller_.size());
     }

@@ -37,7 +37,7 @@ PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane 
       crash_detector_(lane, address, timeouts.connect) {}
 
 bool PeerLink::send(std::string frame, node::Lane lane, std::uint64_t unsent_bytes_max) {
-    auto& socket = connected_ ? connected_ : connecting_;  // It may have connected meanwhile.
+    auto& socket = connected_ ? connected_ : connecting_;  // connecting_ may have connected meanwhile.
     const auto& unsent = lane == node::Lane::forwarded ? unsent_forwarded_ : unsent_;
     return socket && unsent->bytes < unsent_bytes_max && socket->send_counted(std::move(frame), unsent);
 }

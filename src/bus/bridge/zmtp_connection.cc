@@ -8,7 +8,7 @@ namespace kvbus::bus {
 namespace {
 
 constexpr std::size_t transfer_bytes = 64 << 10;
-constexpr std::size_t bytes_per_call_max = 512 << 10;  // This takes about half a millisecond.
+constexpr std::size_t bytes_per_call_max = 512 << 10;  // About half a millisecond of work.
 constexpr Duration certificate_check_interval = std::chrono::seconds{1};
 
 }  // namespace

@@ -42,8 +42,8 @@ class ZmtpConnection {
     bool may_have_input_ = true;
     bool has_protocol_error_ = false;
     std::string output_;
-    std::size_t written_ = 0;  // This much of output_ is sent.
-    std::string_view rest_;    // This part of the current message is not in output_ yet.
+    std::size_t written_ = 0;  // Bytes of output_ that are sent.
+    std::string_view rest_;    // The part of the current message that is not in output_ yet.
 };
 
 }  // namespace kvbus::bus

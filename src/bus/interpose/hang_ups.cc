@@ -102,7 +102,7 @@ class HangUps {
         KV_CHECK(control_deferring_writes(epoll, EPOLL_CTL_MOD, descriptor, event) == 0);
     }
 
-    std::unordered_set<int> accepted_;  // These descriptors are not in the epoll instance yet.
+    std::unordered_set<int> accepted_;  // Accepted descriptors that are not in the epoll instance yet.
     std::unordered_map<void*, Paced> paced_;
     std::deque<void*> postponed_;
     std::size_t allowed_ = 0;  // libzmq may be shown this many more hang-ups.
@@ -119,7 +119,7 @@ void pace_hang_up_of(int descriptor) {
 
 }  // namespace kvbus::bus
 
-// These two override the C library's functions for the whole process.
+// The next two functions override those of the C library for the whole process.
 extern "C" int epoll_ctl(int epoll, int operation, int descriptor, epoll_event* event) noexcept {
     if (event == nullptr) return kvbus::bus::system_epoll_ctl(epoll, operation, descriptor, event);
     return kvbus::bus::hang_ups.control(epoll, operation, descriptor, *event);

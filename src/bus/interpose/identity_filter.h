@@ -36,7 +36,7 @@ class IdentityFilter {
     bool is_curve_ = false;  // Cleared after the first frame.
     bool bounds_frames_ = false;
     bool is_oversized_ = false;
-    std::size_t matched_ = 0;  // This much of the property's name has matched.
+    std::size_t matched_ = 0;  // Bytes of the property's name that have matched so far.
 };
 
 // Call it for a connection that this thread has just accepted, and will read.

@@ -81,7 +81,7 @@ class WriteInterest {
     }
 
     std::vector<Registration> by_descriptor_;
-    std::vector<int> listed_;   // These descriptors were deferred since the last real wait.
+    std::vector<int> listed_;   // Descriptors deferred since the last real wait.
     std::size_t reported_ = 0;  // Indexes listed_.
 };
 
