@@ -8,7 +8,7 @@ namespace kvbus::certificates {
 // Go looks at the extended key usage alone, and honours "any".
 [[nodiscard]] bool fits_purpose(x509_st* certificate, bool is_of_server);
 
-// These return X509_V_OK, or the error that describes the broken rule best.
+// Each check returns X509_V_OK, or the error that describes the broken rule best.
 [[nodiscard]] int check_certificate(x509_st* certificate, bool is_of_server);
 [[nodiscard]] int check_issuance(x509_st* certificate, x509_st* issuer);
 // Under an authority with name constraints, each name of the leaf must be one that they can judge.

@@ -15,7 +15,7 @@ namespace kvbus::certificates {
 
 struct Policy {
     bool verifies_servers = false;  // Otherwise the other side is a client.
-    std::string crl_file{};         // It is optional; see revocation_lists.h.
+    std::string crl_file{};         // Optional; see revocation_lists.h.
     // Unless both are empty, the certificate needs one of these common names or hosts.
     std::vector<std::string> allowed_names{};
     std::vector<std::string> allowed_hosts{};
