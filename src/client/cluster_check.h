@@ -46,7 +46,7 @@ class ClusterCheck {
     [[nodiscard]] Result<void> compare(const Endpoints& endpoints) const;
 
     std::vector<Given> given_;  // by endpoint
-    Duration timeout_;          // It counts from the first request.
+    Duration timeout_;          // Counted from the first request.
     Instant asked_at_{};
     Instant deadline_ = never;
 };

@@ -87,7 +87,7 @@ void status_async(Client& client, const std::string& endpoint, Duration timeout,
 
 [[nodiscard]] Result<wire::DatabasePiece> database_piece(Client& client, const std::string& endpoint,
                                                          const wire::DatabaseRequest& request);
-void close_database(Client& client, const std::string& endpoint, std::uint64_t file);  // It does not wait.
+void close_database(Client& client, const std::string& endpoint, std::uint64_t file);  // Does not wait.
 
 void txn_async(Client& client, const Txn& txn, Duration timeout, Client::OnTxn done);
 void wait_async(Client& client, const Claim& claim, Duration timeout, Client::OnCampaign done);

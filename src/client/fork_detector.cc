@@ -9,7 +9,7 @@
 namespace kvbus::client {
 namespace {
 
-std::atomic<std::uint32_t> process_generation = 0;  // It is global because fork handlers take no argument.
+std::atomic<std::uint32_t> process_generation = 0;  // Global, because fork handlers take no argument.
 
 }  // namespace
 

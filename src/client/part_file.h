@@ -22,7 +22,7 @@ class PartFile {
 
     [[nodiscard]] Result<void> truncate(std::uint64_t size);  // append() continues there
     [[nodiscard]] Result<void> append(std::string_view bytes);
-    [[nodiscard]] Result<void> finish();  // It must be the last call.
+    [[nodiscard]] Result<void> finish();  // Must be the last call.
 
   private:
     PartFile(std::string path, int fd) : path_(std::move(path)), fd_(fd) {}

@@ -9,7 +9,7 @@
 namespace kvbus::client {
 
 struct Roster : MemberList {
-    std::vector<NodeId> witnesses{};  // These members have no client URLs.
+    std::vector<NodeId> witnesses{};  // Members that only vote, and have no client URLs.
 
     [[nodiscard]] bool is_witness(NodeId member) const { return std::ranges::count(witnesses, member) > 0; }
 };

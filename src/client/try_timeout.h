@@ -1,6 +1,6 @@
 // How long a session waits for one try of a request, derived from recent response times. Pure.
 //
-// It rises at once and halves with each fast reply, so that a single stall does not slow down later
+// The timeout rises at once and halves with each fast reply, so that a single stall does not slow down later
 // failovers.
 #pragma once
 
