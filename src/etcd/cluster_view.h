@@ -38,7 +38,7 @@ class ClusterView {
     [[nodiscard]] bool has_had_leader() const { return has_had_leader_; }
     // Returns why no node answers, or "" while one does.
     [[nodiscard]] const std::string& outage() const { return outage_; }
-    // This error needs a restart: the nodes belong to another cluster now, or refuse the gateway's key.
+    // An error that needs a restart: the nodes belong to another cluster now, or refuse the gateway's key.
     [[nodiscard]] const std::optional<Error>& fatal_error() const { return fatal_error_; }
     // A pause of this process does not count, since it could hear nobody meanwhile.
     [[nodiscard]] Duration time_without_leader(Instant now) const;
@@ -47,7 +47,7 @@ class ClusterView {
         return leader_state_.value_or(LeaderState::known) != LeaderState::known;
     }
 
-    // These two return the most advanced state that any node has reported.
+    // migration() and has_data() return the most advanced state that any node has reported.
     [[nodiscard]] machine::MigrationPhase migration() const { return migration_; }
     [[nodiscard]] bool has_data() const { return has_data_; }
     [[nodiscard]] std::uint64_t state_bytes() const { return state_bytes_; }

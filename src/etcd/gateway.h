@@ -66,7 +66,7 @@ struct Gateway final : client::Driven {
     Quota::Charge json_calls{shared.json_calls};      // this thread's part, as of the last update_credit()
     Quota::Charge queued_calls{shared.queued_calls};  // the same, as of the last tick
     std::size_t recent_refusals = 0;                  // since the last tick
-    std::uint64_t holds = 0;    // It numbers the holds of replies (ranges/revision_hold.h).
+    std::uint64_t holds = 0;    // Number of the latest RevisionPin (ranges/revision_hold.h).
     Instant iteration_began{};  // A flood of refusals should not read the clock.
     CallBatcher batcher;
     bool awaits_node = false;       // Calls wait only until the node has read the earlier ones.
@@ -79,15 +79,15 @@ struct Gateway final : client::Driven {
     bool is_stopping = false;
     Tasks tasks;
     const std::unique_ptr<Client> owned_client;
-    Client& client = *owned_client;      // It uses the gateway's key, which has no permissions.
-    const std::unique_ptr<Client> root;  // It exists only with Options::root_key, or under kvbus-etcd.
+    Client& client = *owned_client;      // Uses the gateway's key, which has no permissions.
+    const std::unique_ptr<Client> root;  // Null, except with Options::root_key or under kvbus-etcd.
     std::vector<client::Driven*> client_loops;
     ClusterView cluster{client, tasks, options.endpoints.front(), now};
     ReadProbe linearizable_probe{client, tasks, cluster, options.has_users(), false};
     ReadProbe serializable_probe{client, tasks, cluster, options.has_users(), true};
     CertificateUsers certificate_users{client, root.get(), cluster, tasks, shared};
-    RenewalBatch renewals;                       // Its callbacks own calls.
-    std::vector<std::function<void()>> retries;  // These run at the next tick, and own calls too.
+    RenewalBatch renewals;                       // Owns calls, through its callbacks.
+    std::vector<std::function<void()>> retries;  // Callbacks for the next tick, which own calls too.
 };
 
 }  // namespace kvbus::etcd

@@ -24,7 +24,7 @@ namespace kvbus::etcd {
 struct Port {
     EtcdUrl url;
     bool is_monitoring = false;
-    std::optional<http::Listener> listener{};  // It is empty while the port is closed.
+    std::optional<http::Listener> listener{};  // Empty while the port is closed.
 };
 
 class Ports {
@@ -97,7 +97,7 @@ class Ports {
     const Options& options_;
     std::list<Port> ports_;
     bool is_migrating_ = false;
-    bool has_migrated_ = false;  // This process has seen a migration.
+    bool has_migrated_ = false;  // Whether this process has seen a migration.
     bool has_logged_urls_ = false;
     LogGate in_use_gate_{std::chrono::seconds{30}};
 };

@@ -32,7 +32,7 @@ class RenewalPattern {
 class RenewalBatch {
   public:
     using Send = std::function<void()>;
-    static constexpr Duration interval = std::chrono::milliseconds{20};  // It is 1 % of the shortest TTL.
+    static constexpr Duration interval = std::chrono::milliseconds{20};  // 1 % of the shortest TTL.
 
     // An urgent renewal flushes the whole batch.
     void add(Send send, bool is_urgent) {

@@ -19,8 +19,8 @@
 namespace kvbus::etcd {
 namespace {
 
-// These are for files and for the connections to the nodes. A node in this process keeps 256 from its own
-// clients, and kvctl must still get in.
+// Descriptors reserved for files and for the connections to the nodes. A node in this process keeps 256 from
+// its own clients, and kvctl must still get in.
 constexpr int descriptors_kept = 128, descriptors_kept_with_node = 288;
 constexpr Duration compaction_interval = std::chrono::minutes{5};
 
@@ -295,13 +295,13 @@ class Acceptor final : public Server {
     Ports ports_{options_};
     Instant next_compaction_ = monotonic_now() + compaction_interval;
     Instant next_tick_ = at_once;
-    std::uint64_t sent_bytes_ = 0;  // This was the total at the last tick.
+    std::uint64_t sent_bytes_ = 0;  // Total of sent bytes at the last tick.
     bool was_burst_ = false;
     bool is_full_ = false;
     LogGate full_gate_{std::chrono::minutes{1}};
     LogGate key_gate_{std::chrono::minutes{1}};
 
-    // These are shared with the owner's thread.
+    // State shared with the owner's thread.
     std::atomic<bool> is_stopping_ = false;
     std::atomic<std::uint64_t> memory_ = 0;  // 0 means unchanged.
     std::mutex phase_mutex_;

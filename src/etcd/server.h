@@ -17,7 +17,7 @@ namespace kvbus::etcd {
 
 struct Certificates {
     FileWatch files;
-    TlsContext context;  // It is null unless a URL has https.
+    TlsContext context;  // Null unless a URL has https.
 };
 
 // Checks the key files too. A certificate outside of its dates is only a warning, unless `is_strict`.
@@ -29,7 +29,7 @@ class Server {
     enum class Phase : std::uint8_t {
         starting,   // No node has answered yet.
         listening,  // The ports are open, unless the cluster migrates.
-        ready,      // It has also seen a leader.
+        ready,      // Listening, and a leader has been seen.
         ended,      // All connections are closed.
     };
 
@@ -40,7 +40,7 @@ class Server {
                                                                const NodeLink& link, std::uint64_t memory);
     virtual ~Server() = default;
 
-    [[nodiscard]] virtual int fd() const = 0;  // It is readable when the phase has changed.
+    [[nodiscard]] virtual int fd() const = 0;  // Readable when the phase has changed.
     [[nodiscard]] virtual Phase take_phase() = 0;
     // Call it in Phase::ended. Errors: invalid_argument (a key), in_use or io (a port), wrong_cluster.
     [[nodiscard]] virtual Result<void> result() const = 0;

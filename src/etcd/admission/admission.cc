@@ -27,7 +27,7 @@ std::optional<Refusal> Admission::judge(Instant now, Account& account, Kind kind
     return refusal;
 }
 
-// It stays so until the connection is nearly idle, so that the size of its windows does not flap.
+// A connection stays held back until it is nearly idle, so that the size of its windows does not flap.
 bool Admission::holds_back(Account& account) const {
     const std::size_t bytes_max = account.was_held_back ? light_connection_bytes : connection_upload_bytes;
     const bool is_memory_short = uploads_.waiting() > 0 || quotas_.request_bytes.is_scarce();

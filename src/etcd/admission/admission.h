@@ -25,7 +25,7 @@ enum class Kind : std::uint8_t { write, read, stream };
 // What the threads of a server share.
 struct Quotas {
     Quota request_bytes{0};  // requests that have not run yet, and what streams keep
-    Quota waiting_bytes{0};  // These two are for calls that wait for a lock or a worker.
+    Quota waiting_bytes{0};  // Size and number of the calls that wait for a lock or a worker.
     Quota waiting_calls{waiting_calls_max};
 };
 
@@ -40,10 +40,10 @@ struct Account {
         Lane reads{{.calls = initial_reads}};  // Transactions are the writes that read.
     } writes, others;
     Lane large_reads{{.calls = initial_reads}};  // Small reads do not wait for the last byte of these.
-    std::size_t request_bytes = 0, waiting_bytes = 0, waiting_calls = 0;  // its parts of the Quotas
+    std::size_t request_bytes = 0, waiting_bytes = 0, waiting_calls = 0;  // parts of the Quotas
     std::size_t waiting_uploads = 0;
     bool was_held_back = false;
-    bool is_due = false;  // It is in Admission::due_.
+    bool is_due = false;  // Whether the account is in Admission::due_.
 
     [[nodiscard]] Traffic& of(Kind kind) { return kind == Kind::write ? writes : others; }
 };
@@ -87,8 +87,8 @@ class Admission {
     Lane uploads_{{}};
     Lane json_calls_{{}};  // In etcd, all JSON calls share the streams of one connection.
     std::array<Lane, 3> to_node_{Lane({}), Lane({}), Lane({})};  // The index is a Kind.
-    std::vector<std::shared_ptr<Account>> due_;                  // Their own lanes have regained credit.
-    bool has_written_ = false;                                   // since the last tick
+    std::vector<std::shared_ptr<Account>> due_;  // Accounts whose own lanes have regained credit.
+    bool has_written_ = false;                   // since the last tick
     Instant last_write_{};  // the last tick at which writes completed, or none was in flight
 };
 
@@ -97,7 +97,7 @@ class Ticket {
   public:
     struct Route {
         Kind kind = Kind::read;
-        bool is_unary = true;  // It counts toward its connection's Backlog.
+        bool is_unary = true;  // Unary calls count toward their connection's Backlog.
         bool is_json = false;
         bool has_large_reply = false;  // The reply may be far larger than the request.
     };
@@ -116,7 +116,7 @@ class Ticket {
     void note_running();                     // The next request of a stream passes the stages anew.
     [[nodiscard]] bool may_read_in_pages();  // Leaves the other stages for one that limits such replies.
 
-    // These return false if the call must be refused for Refusal::request_memory.
+    // The next two return false if the call must be refused for Refusal::request_memory.
     [[nodiscard]] bool note_buffered(std::size_t bytes);
     [[nodiscard]] bool note_kept(std::size_t bytes);  // by a stream, after its first read
     void note_decoded(std::size_t bytes);             // A running request takes these beside its own.

@@ -42,7 +42,7 @@ class CertificateUsers {
     struct Known {
         Identity identity;
         Instant until;
-        std::uint64_t user_changes = 0;  // This was SharedState::user_changes before the login.
+        std::uint64_t user_changes = 0;  // Value of SharedState::user_changes before the login.
 
         [[nodiscard]] bool is_absent() const { return identity.token.empty() && !identity.is_root; }
     };
@@ -52,7 +52,7 @@ class CertificateUsers {
     void logged_in(const std::string& name, const Result<Identity>& identity, std::uint64_t user_changes);
 
     Client& client_;
-    Client* root_;  // It may be null.
+    Client* root_;  // Null without a root key.
     const ClusterView& cluster_;
     Tasks& tasks_;
     SharedState& shared_;

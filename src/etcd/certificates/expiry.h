@@ -12,7 +12,7 @@ namespace kvbus::etcd {
 
 // The times are Unix times. The lesser of two needs renewal first.
 struct CertificateExpiry {
-    std::string file{};  // It is empty if there is no certificate.
+    std::string file{};  // Empty if there is no certificate.
     std::chrono::seconds expires{};
     std::chrono::seconds warns_from = std::chrono::seconds::max();
 

@@ -19,8 +19,7 @@ class FileWatch {
 
     // Returns true once for each change. Call it a few times a second.
     [[nodiscard]] bool has_settled_change(Instant now) {
-        constexpr Duration settle_time =
-            std::chrono::milliseconds{400};  // It spans at least one further poll.
+        constexpr Duration settle_time = std::chrono::milliseconds{400};  // Spans at least one further poll.
         if (Versions current = versions(); current != seen_) {
             seen_ = std::move(current);
             settled_at_ = now + settle_time;

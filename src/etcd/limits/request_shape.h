@@ -19,7 +19,7 @@ constexpr std::size_t json_txn_depth_max = 49;  // libprotobuf parses at most 10
 constexpr int message_depth_max = 4 * wire::limits::txn_depth_max;
 static_assert(request_elements_max == wire::limits::usual_txn_parts);
 
-// These return an error if the input must not be decoded as the type of `request`. A transaction may
+// Each check returns an error if the input must not be decoded as the type of `request`. A transaction may
 // have `txn_parts_max` elements.
 [[nodiscard]] std::optional<Status> check_binary_shape(std::string_view bytes, const Message& request,
                                                        std::size_t txn_parts_max = request_elements_max);

@@ -23,7 +23,7 @@ struct BufferShares {
     std::size_t admitted = 0;  // requests in flight
     std::size_t waiting = 0;   // requests that wait for a lock or a worker
     std::size_t watch_keys = 0;
-    std::size_t workers = 0;        // This many workers may hash passwords.
+    std::size_t workers = 0;        // Number of workers that may hash passwords.
     std::size_t password_hash = 0;  // for each of those
 };
 

@@ -45,7 +45,7 @@ class CallMeter {
     std::atomic<std::uint64_t> received_bytes = 0;
     std::atomic<std::uint64_t> sent_bytes = 0;
     std::atomic<std::uint64_t> sent_events = 0;
-    std::atomic<std::uint64_t> passed_health_checks = 0;  // These two count the page /health.
+    std::atomic<std::uint64_t> passed_health_checks = 0;  // Requests for the page /health, by result.
     std::atomic<std::uint64_t> failed_health_checks = 0;
 
   private:

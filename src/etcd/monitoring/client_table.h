@@ -25,7 +25,7 @@ struct ClientRecord {
     std::string host{};
     std::uint16_t port = 0;  // 0 on a Unix socket
     Instant began{};
-    // These are as in ClientConnection.
+    // Counters with the same meaning as in ClientConnection.
     std::atomic<std::uint64_t> calls{}, request_bytes{}, watches{}, bytes_in{}, bytes_unread{};
 };
 

@@ -16,7 +16,7 @@ constexpr std::string_view read_failed = "RANGE ERROR: the read was not answered
 
 struct Check {
     std::string_view name;
-    std::string_view failure;  // It is empty if the check passes.
+    std::string_view failure;  // Empty if the check passes.
     bool is_optional = false;  // The check runs only under its own path.
 };
 

@@ -13,12 +13,12 @@ namespace kvbus::etcd {
 enum class HealthRead : std::uint8_t { none, serializable, linearizable };
 
 struct HealthState {
-    std::vector<std::string_view> alarms{};  // These are the local node's alarms, under etcd's names.
+    std::vector<std::string_view> alarms{};  // The local node's alarms, under etcd's names.
     bool is_cut_off = false;                 // Polling the nodes has failed.
     bool reaches_any_node = true;
     bool has_leader = true;
     bool is_learner = false;
-    bool is_witness = false;  // It has nothing to read, and is healthy if it can vote.
+    bool is_witness = false;  // A witness has nothing to read, and is healthy if it can vote.
     bool is_blank_witness = false;
     bool is_stood_in_for = false;  // The cluster could not lose its leader now.
     bool has_witness = false;

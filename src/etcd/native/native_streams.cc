@@ -173,10 +173,10 @@ class NativeStream final : public Handler {
     Call& call_;
     Gateway& gateway_;
     NativeStreams& all_;
-    std::shared_ptr<FramePipe> pipe_;       // It opens with the first message, when the caller is known.
-    std::shared_ptr<FramePipe> root_pipe_;  // It carries administration while authentication is off.
-    std::vector<AdministrativeRequest> undecided_;       // These wait to learn whether it is off.
-    std::vector<AdministrativeRequest> next_undecided_;  // These arrived after that read had begun.
+    std::shared_ptr<FramePipe> pipe_;               // Null until the first message, when the caller is known.
+    std::shared_ptr<FramePipe> root_pipe_;          // Carries administration while authentication is off.
+    std::vector<AdministrativeRequest> undecided_;  // Waiting to learn whether authentication is off.
+    std::vector<AdministrativeRequest> next_undecided_;  // Arrived after the read for undecided_ began.
 };
 
 std::unique_ptr<Handler> open_native(Call& call) {

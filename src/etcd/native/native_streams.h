@@ -32,7 +32,7 @@ class NativeStreams {
 
     std::list<NativeStream*> streams_;
     std::shared_ptr<Wake> wake_ = std::make_shared<Wake>();
-    std::size_t unread_bytes_ = 0;  // This is an upper bound on the bytes that the node has not read.
+    std::size_t unread_bytes_ = 0;  // Upper bound on the bytes that the node has not read.
 };
 
 }  // namespace kvbus::etcd

@@ -147,7 +147,7 @@ class FrameRewriter {
     RelayedFrames result_;
     std::optional<wire::Addressee> addressee_;
     std::size_t free_slots_ = 0;  // The last frame can take this many more requests.
-    bool is_open_ = false;        // It describes the bearer of the last frame.
+    bool is_open_ = false;        // Whether the last frame is sent as the gateway itself.
 };
 
 }  // namespace

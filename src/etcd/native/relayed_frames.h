@@ -32,7 +32,7 @@ struct AdministrativeRequest {
 struct RelayedFrames {
     std::vector<std::string> frames;
     std::vector<AdministrativeRequest> administrative;
-    std::string refusals;  // This frame goes back to the client.
+    std::string refusals;  // A frame of refusals, to be sent back to the client.
 };
 
 [[nodiscard]] RelayedFrames relay_frame(std::string_view frame, const RelayRules& rules);

@@ -66,7 +66,7 @@ class KeyOrderPages {
 
     GetOptions options_;
     Revision revision_min_;
-    std::deque<Segment> segments_;  // These follow the one that `pager_` reads.
+    std::deque<Segment> segments_;  // Segments after the one that `pager_` reads.
     std::optional<client::Pager> pager_;
     std::uint64_t left_;  // The limit admits this many more records.
     bool with_sizes_;

@@ -90,7 +90,7 @@ class RangeStream final : public Handler {
     Pacer pacer_;
     std::uint64_t limit_;
     Revision revision_;
-    std::size_t record_bytes_ = 0;  // This is the size of a recent record.
+    std::size_t record_bytes_ = 0;  // Size of a recent record.
 };
 
 }  // namespace

@@ -33,16 +33,16 @@ class RecordList {
     [[nodiscard]] bool is_read() const { return size_ == 0; }
     [[nodiscard]] bool is_sorted() const { return !machine::is_in_key_order(selection_.options); }
 
-    // These two cover the records that are measured and not yet read. The bytes are gRPC's.
+    // Number and gRPC-encoded size of the records that are measured and not yet read.
     [[nodiscard]] std::size_t size() const { return size_; }
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
     [[nodiscard]] const client::RangeSummary& summary() const { return summary_; }
 
   private:
     struct Sorted {
-        KeyValue record;    // It has its value only if that is the sort field.
+        KeyValue record;    // Has its value only if that is the sort field.
         Revision read_at;   // A transaction reads some keys before its writes, and some after them.
-        std::size_t bytes;  // It takes this many in the reply.
+        std::size_t bytes;  // Encoded size in the reply, in bytes.
     };
     struct InOrder {
         const GetOptions& options;
@@ -58,7 +58,7 @@ class RecordList {
     [[nodiscard]] OrStatus<std::vector<KeyValue>> count_as_read(std::vector<KeyValue> records);
 
     Selection selection_;
-    std::optional<KeyOrderPages> pass_;  // It exists while a pass runs.
+    std::optional<KeyOrderPages> pass_;  // Set while a pass runs.
     std::set<Sorted, InOrder> sorted_{InOrder{selection_.options}};
     Quota& sort_memory_;
     Quota::Charge sorted_bytes_;

@@ -125,7 +125,7 @@ class LayoutBuilder {
         return layout;
     }
 
-    std::span<const Gap> gaps_;  // These are not placed yet.
+    std::span<const Gap> gaps_;  // Gaps that are not placed yet.
     bool is_grpc_;
 };
 

@@ -15,7 +15,7 @@
 
 namespace kvbus::etcd {
 
-// This is gRPC's limit of 2 GiB, less space for the headers around the records.
+// gRPC's limit of 2 GiB, less space for the headers around the records.
 constexpr std::size_t large_reply_bytes_max = 2047 << 20;
 constexpr KnownError reply_too_large{
     GrpcCode::resource_exhausted,
@@ -32,7 +32,7 @@ struct Gap {
 
 struct Layout {
     std::vector<std::string> texts{""};  // One comes before each gap, and one after the last.
-    std::size_t bytes = 0;               // It includes the gaps.
+    std::size_t bytes = 0;               // Size of the whole reply, including the gaps.
 };
 
 // The gaps are in the order of the encoding. For gRPC, the first text begins with the message's length.

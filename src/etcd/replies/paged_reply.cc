@@ -132,11 +132,11 @@ class PagedReply final : public Handler {
     RevisionHold hold_;
     Pacer pacer_;
     std::deque<RecordList> lists_;
-    std::vector<Gap> gaps_;  // These belong to the lists that are measured.
+    std::vector<Gap> gaps_;  // One for each list that is measured.
     Layout layout_;
-    std::string text_;      // It is sent before the next record.
-    std::size_t next_ = 0;  // This list is being measured.
-    std::size_t sent_ = 0;  // This many lists are sent.
+    std::string text_;      // Text to send before the next record.
+    std::size_t next_ = 0;  // Index of the list that is being measured.
+    std::size_t sent_ = 0;  // Number of lists that are sent.
     bool is_within_list_ = false;
 };
 

@@ -15,14 +15,14 @@ namespace kvbus::etcd {
 
 struct ReplyPlan {
     struct List {
-        Message* owner;  // It is a part of `reply`, or all of it.
+        Message* owner;  // A part of `reply`, or all of it.
         int field;
         Selection selection;
     };
 
-    std::shared_ptr<Message> reply;  // It has no records yet.
+    std::shared_ptr<Message> reply;  // The reply without its records.
     pb::Header* header = nullptr;    // If it has no revision, the first list gives it, and the count.
-    std::vector<List> lists{};       // They are in the order of the encoding.
+    std::vector<List> lists{};       // In the order of the encoding.
     Revision applied_at{};           // The call has written at this revision, if any.
 };
 

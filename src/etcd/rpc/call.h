@@ -88,7 +88,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void cancel(const Status& status);  // Tells the handler that the call is abandoned, and finishes it.
     void take_requests();               // A handler calls this when it is ready again.
 
-    // These make callbacks for the client library, to be called once. `use` runs on the loop thread.
+    // Factories of callbacks for the client library, to be called once. `use` runs on the loop thread.
     template <class Use>
     [[nodiscard]] auto on_result(Use use) {
         return gateway_.tasks.on_delivery([call = shared_from_this(), use = std::move(use),
@@ -144,7 +144,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void drained() override;
     void detach() override;
 
-    [[nodiscard]] bool lacks_leader() const;  // It requires one, and may not begin without.
+    [[nodiscard]] bool lacks_leader() const;  // Whether the call may not begin for lack of a leader.
     [[nodiscard]] bool takes_requests() const {
         return is_open() && (method_.has_request_stream || !request_bytes_);
     }

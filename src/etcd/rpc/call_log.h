@@ -27,7 +27,7 @@ class CallLog {
     Gateway& gateway_;
     const Method& method_;
     const client::Identity& caller_;
-    ClientRecord& record_;  // It counts the call until note_end().
+    ClientRecord& record_;  // The connection's counters, which include this call until note_end().
     const Instant started_ = gateway_.now();
     machine::OwnedSpan keys_;  // of the request, shortened; empty until note_keys()
     std::size_t watches_ = 0;  // the call's share of those in `record_`

@@ -27,12 +27,12 @@ class CallOutput {
     void complete(pb::Header& header) const;  // Fills in the header, but keeps a revision that is set.
     void send_events(pb::WatchReply&& reply, std::string_view events);  // `events` are already encoded.
     void send_encoded(std::string_view bytes);                          // Sends a piece of a reply.
-    // These enclose the pieces of one message, whose size is 0 if it is unknown. If the call ends in between,
+    // Brackets around the pieces of one message, whose size is 0 if unknown. If the call ends in between,
     // its client sees an error.
     void begin_message(std::size_t bytes = 0);
     void end_message() { is_within_message_ = false; }
 
-    // These are for Call. All but close() require is_open().
+    // Functions for Call. All but close() require is_open().
     void begin();
     std::size_t send(const Message& message);  // Returns the encoded size.
     void send_status(const Status& status);

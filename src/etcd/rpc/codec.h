@@ -16,7 +16,7 @@ namespace kvbus::etcd {
 
 using Message = google::protobuf::Message;
 
-// These fill an empty message, or return the error.
+// Each parser fills an empty message, or returns the error.
 [[nodiscard]] std::optional<Status> parse_binary(std::string_view bytes, Message& message,
                                                  std::size_t txn_parts_max = wire::limits::usual_txn_parts);
 [[nodiscard]] std::optional<Status> parse_json(std::string_view text, Message& message,

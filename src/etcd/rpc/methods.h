@@ -34,7 +34,7 @@ class Handler {
 // A method has either `run` or `open`.
 struct Method {
     std::string_view grpc_path;
-    std::string_view json_path;  // It follows /v3, and is empty if the method has no JSON form.
+    std::string_view json_path;  // The path after /v3; empty if the method has no JSON form.
     const Message& (*request)();
     void (*run)(Call&, Message&) = nullptr;
     std::unique_ptr<Handler> (*open)(Call&) = nullptr;

@@ -21,7 +21,7 @@ class StallTracker {
     }
 
   private:
-    static constexpr Duration stall_min = std::chrono::milliseconds{400};  // It must exceed tick_interval.
+    static constexpr Duration stall_min = std::chrono::milliseconds{400};  // Must exceed tick_interval.
 
     Instant last_ = never;
     Instant stalled_at_{};

@@ -91,7 +91,7 @@ OrStatus<Reply> administer(const Caller& caller,
     return act({caller.client, gateway, std::move(*auth)});
 }
 
-// These changes would stop a kvetcd, and so lock out all of its clients.
+// Refuses changes that would stop a kvetcd, and so lock out all of its clients.
 std::optional<Status> refusal_for_gateways(const Administration& users, const User& user,
                                            const AuthChange& change) {
     const auto takes = [&](std::string_view role) {

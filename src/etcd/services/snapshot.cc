@@ -118,13 +118,13 @@ class SnapshotSource {
     }
 
     std::atomic<int>& count_;  // of the snapshots that exist
-    std::string endpoint_;     // This node has the file open.
+    std::string endpoint_;     // The node that has the file open.
     wire::DatabaseRequest request_{.file = random_seed()};
-    wire::DatabasePiece last_;  // Its bytes are not kept.
-    // It is null after the last piece.
+    wire::DatabasePiece last_;  // The latest piece, without its bytes.
+    // SHA-256 of the pieces so far; null after the last piece.
     std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> hash_{EVP_MD_CTX_new(), EVP_MD_CTX_free};
     std::unique_ptr<CopiedDatabase> copy_;  // Only for an old member.
-    std::unique_ptr<Client> closer_;        // It has the caller's identity, and outlives the call.
+    std::unique_ptr<Client> closer_;        // Has the caller's identity, and outlives the call.
 };
 
 // status_of() would blame the request for these.

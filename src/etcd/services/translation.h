@@ -22,13 +22,13 @@ template <class Tag>
     return static_cast<std::int64_t>(number.value);
 }
 
-// These return the error with which etcd refuses the request regardless of its state.
+// Each overload returns the error with which etcd refuses the request regardless of its state.
 [[nodiscard]] std::optional<Status> validate(const pb::Range& request);
 [[nodiscard]] std::optional<Status> validate(const pb::Put& request);
 [[nodiscard]] std::optional<Status> validate(const pb::Delete& request);
 [[nodiscard]] std::optional<Status> validate(const pb::Txn& request);
 
-// These take requests that have passed validate().
+// Translations of requests that have passed validate().
 [[nodiscard]] GetOptions options_of(const pb::Range& request);
 [[nodiscard]] PutOptions options_of(const pb::Put& request);
 [[nodiscard]] RemoveOptions options_of(const pb::Delete& request);
@@ -48,10 +48,10 @@ template <class Tag>
 // An event is encoded once for all watches that get it.
 struct EncodedEvent {
     Revision revision;
-    std::string field;  // It includes its tag and length, so that events can be concatenated.
+    std::string field;  // Includes tag and length, so that events can be concatenated.
 };
 [[nodiscard]] std::vector<EncodedEvent> encode_events(const std::vector<WatchEvent>& events);
-[[nodiscard]] std::string json_element_of(const EncodedEvent& event);  // It begins with a comma.
+[[nodiscard]] std::string json_element_of(const EncodedEvent& event);  // Begins with a comma.
 
 template <class Reply>
 [[nodiscard]] Reply reply_at(Revision revision) {

@@ -19,7 +19,7 @@
 namespace kvbus::etcd {
 
 struct LoopReport {
-    bool has_begun = false;  // It has got the first answer of the cluster.
+    bool has_begun = false;  // Whether the loop has got the cluster's first answer.
     bool is_migrating = false;
     bool has_leader = false;
     bool is_drained = false;
@@ -88,7 +88,7 @@ class ApiLoop {
     std::vector<std::unique_ptr<Accepted>> accepted_;  // by descriptor; null for those of others
     std::atomic<std::size_t> connection_count_ = 0;
     std::size_t buffer_keepers_ = 0;  // Connections with keeps_buffers.
-    Instant next_tick_ = never;       // It is `never` before begin().
+    Instant next_tick_ = never;       // `never` before begin().
     Instant last_tick_{};
     Duration busy_{};  // since the last tick
     Instant drain_by_ = never;

@@ -58,16 +58,16 @@ class SharedState {
     OverloadLog overload{"etcd's API"};
     CallMeter meter;
     ClientTable clients;
-    // These only sum their charges, and have no capacity.
+    // Gauges: quotas that only sum their charges, and have no capacity.
     Quota queued_calls{0};
     Quota watches{0};
     Quota paused_watches{0};
-    Quota unsent_events{0};  // These remain of the large revisions that are being sent.
+    Quota unsent_events{0};  // Events that remain of the large revisions being sent.
     Quota watch_key_bytes{0};
     std::atomic<std::size_t> native_streams = 0;
-    std::atomic<int> snapshots = 0;               // These are being created or sent.
-    std::atomic<std::uint64_t> user_changes = 0;  // It counts the changes made through this server.
-    // This is the size of the last write that quota-backend-bytes refused, or 0 while there is no alarm.
+    std::atomic<int> snapshots = 0;               // Snapshots that are being created or sent.
+    std::atomic<std::uint64_t> user_changes = 0;  // Number of changes to users made through this server.
+    // Size of the last write that quota-backend-bytes refused, or 0 while there is no alarm.
     std::atomic<std::size_t> refused_bytes = 0;
     // A node in this process raises it with its max-txn-ops.
     std::atomic<std::size_t> txn_parts_max = wire::limits::usual_txn_parts;

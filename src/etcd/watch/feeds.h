@@ -1,4 +1,4 @@
-// A *feed* is one watch at a node, whose batches go to any number of kvetcd's watches. Each of those begins
+// A *feed* is one watch at a node, whose batches go to any number of the API's watches. Each of those begins
 // with a feed of its own, so that a node checks its permission. Once that feed has caught up, its subscribers
 // move to an equal feed of the same credential, if there is one. Owned by the loop thread.
 //
@@ -30,7 +30,7 @@ class Feed;
 
 struct Subscriber {
     std::function<void(const Result<FeedBatch>&)> use;
-    std::function<void()> restart{};  // It is called when a feed fails to which the subscriber has moved.
+    std::function<void()> restart{};  // Called when a feed fails to which the subscriber has moved.
     std::shared_ptr<Feed> feed{};
     bool has_moved = false;
 };
@@ -61,7 +61,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
     void close();
 
     Feeds& feeds_;
-    std::optional<Feeds::Key> key_;  // It moves into `feeds_` when the feed opens.
+    std::optional<Feeds::Key> key_;  // Moved into `feeds_` when the feed opens.
     std::optional<std::map<Feeds::Key, Feed*>::iterator> open_;
     Watch upstream_;
     std::function<void(Watch&)> continue_upstream_;

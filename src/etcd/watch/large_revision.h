@@ -16,7 +16,7 @@ namespace kvbus::etcd {
 
 class LargeRevision {
   public:
-    using OnEnd = std::function<void(const std::optional<Error>& failure)>;  // It may destroy this.
+    using OnEnd = std::function<void(const std::optional<Error>& failure)>;  // May destroy this object.
 
     // `options` name the revision. `head` is the reply without its events.
     LargeRevision(Call& call, const std::string& key, const WatchOptions& options, pb::WatchReply head,
@@ -38,7 +38,7 @@ class LargeRevision {
     client::WatchPlace place_;
     pb::WatchReply head_;
     WatchCursor::Measured left_;
-    std::string closing_;  // This text follows the events.
+    std::string closing_;  // Text that follows the events.
     Pacer pacer_;
     OnEnd on_end_;
 };

@@ -17,7 +17,7 @@ class Call;
 
 class RelayedWatch {
   public:
-    using OnBatch = std::function<void(const Result<FeedBatch>&)>;  // It may stop, start or destroy this.
+    using OnBatch = std::function<void(const Result<FeedBatch>&)>;  // May stop, start or destroy the watch.
 
     struct Start {
         bool checks_token = false;  // The first request checks the caller's token.

@@ -9,7 +9,7 @@
 namespace kvbus::etcd {
 namespace {
 
-constexpr std::size_t full_reply_bytes = 3 << 19;    // This is etcd's limit; most clients accept 4 MiB.
+constexpr std::size_t full_reply_bytes = 3 << 19;    // etcd's limit; most clients accept 4 MiB.
 constexpr std::size_t partial_bytes_max = 64 << 10;  // Each of many watches may keep this much.
 
 std::size_t bytes_of(std::span<const EncodedEvent> events) {

@@ -26,7 +26,7 @@ class WatchCursor {
     WatchCursor(const pb::WatchCreate& request, Revision next, Revision present, bool is_json = false);
 
     struct Reply {
-        Revision revision;  // This is the revision of the last event.
+        Revision revision;  // Revision of the last event.
         bool is_fragment = false;
         std::span<const EncodedEvent> events{};  // Valid while both the batch and the Step exist.
         std::size_t bytes = 0;
@@ -70,8 +70,8 @@ class WatchCursor {
     bool is_measured_ = false;
     Revision next_;
     Revision present_;
-    std::vector<EncodedEvent> partial_;  // These are the events so far of the revision `next_`.
-    Measured large_;                     // It replaces `partial_` for a large revision.
+    std::vector<EncodedEvent> partial_;  // Events received so far of the revision `next_`.
+    Measured large_;                     // Count and size of a revision too large for `partial_`.
 };
 
 }  // namespace kvbus::etcd

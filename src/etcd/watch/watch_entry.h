@@ -51,16 +51,16 @@ namespace kvbus::etcd {
 using WatchId = std::int64_t;
 
 enum class WatchState : std::uint8_t {
-    starting,  // It waits in its stream's StartQueue, and has no cursor.
-    running,   // Its relay delivers batches.
-    paused,    // Its relay is stopped, and it waits until its stream resumes it.
+    starting,  // Waiting in its stream's StartQueue, without a cursor.
+    running,   // The relay delivers batches.
+    paused,    // The relay is stopped until the stream resumes the watch.
 };
 
 // The periodic progress notification of one watch.
 enum class Notice : std::uint8_t {
     unneeded,    // Events were sent since the last round.
-    next_round,  // It becomes due if no event is sent until then.
-    due,         // It is sent as soon as a node reports that there are no events.
+    next_round,  // Due at the next round, unless an event is sent until then.
+    due,         // To be sent as soon as a node reports that there are no events.
 };
 
 struct WatchEntry {
@@ -78,14 +78,14 @@ struct WatchEntry {
     WatchState state = WatchState::starting;
     Notice notice = Notice::next_round;
     pb::WatchCreate request;
-    std::optional<WatchCursor> cursor;  // It exists once `created` is sent.
+    std::optional<WatchCursor> cursor;  // Set once `created` is sent.
     Revision sent_before;               // The server had sent this revision when the watch was requested.
     bool begins_at_compaction = false;
     RelayedWatch relay;
-    RelayedWatch probe;                     // It asks for the store's revision while `relay` waits at a node.
-    std::size_t batch_bytes = 0;            // This is the size of the latest batch.
-    std::optional<Quota::Charge> reserved;  // It reserves memory for the first batch after a pause.
-    Quota::Charge count, key_bytes;         // its part of the totals of all threads
+    RelayedWatch probe;                     // Asks for the store's revision while `relay` waits at a node.
+    std::size_t batch_bytes = 0;            // Size of the latest batch.
+    std::optional<Quota::Charge> reserved;  // Memory reserved for the first batch after a pause.
+    Quota::Charge count, key_bytes;         // The watch's part of the totals of all threads.
 };
 
 }  // namespace kvbus::etcd

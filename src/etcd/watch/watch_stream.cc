@@ -85,7 +85,7 @@ class WatchStream final : public Handler {
     enum class State : std::uint8_t {
         ready,             // The stream takes the next request.
         reading_revision,  // A progress request waits for the store's revision.
-        catching_up,       // It waits until `behind_` more watches have reached `progress_`.
+        catching_up,       // The request waits until `behind_` more watches have reached `progress_`.
     };
 
     [[nodiscard]] Duration notice_interval() const { return call_.gateway().options.progress_interval; }
@@ -287,7 +287,7 @@ class WatchStream final : public Handler {
         if (batch) {
             advance(watch, *batch);
         } else {
-            end(watch, batch.error());  // This may destroy the watch.
+            end(watch, batch.error());  // May destroy the watch.
         }
         resume(resumed_per_batch);
         if (!was_behind) return;
@@ -475,17 +475,17 @@ class WatchStream final : public Handler {
     std::map<WatchId, WatchEntry> watches_;
     StartQueue starting_;
     std::optional<pb::WatchRequest> deferred_;  // the next request, until `starting_` is empty
-    std::deque<WatchId> paused_;                // These resume when the client has read.
-    std::deque<WatchId> beyond_progress_;       // These resume when the progress request is answered.
+    std::deque<WatchId> paused_;                // Watches that resume when the client has read.
+    std::deque<WatchId> beyond_progress_;       // Watches that resume after the progress reply.
     std::unique_ptr<LargeRevision> large_;
-    std::vector<pb::WatchReply> after_large_;  // These replies without events wait for its end.
-    std::size_t sent_bytes_ = 0;  // This is the size of the latest batch, until the client has read it.
+    std::vector<pb::WatchReply> after_large_;  // Replies without events that wait until `large_` ends.
+    std::size_t sent_bytes_ = 0;               // Size of the latest batch, until the client has read it.
     WatchId next_id_ = 0;
     Instant next_notices_;
     Instant stop_by_ = never;
     Revision highest_revision_sent_;
-    Revision progress_;       // It will answer the progress request, and is 0 unless `catching_up`.
-    std::size_t behind_ = 0;  // This many watches have not reached `progress_`.
+    Revision progress_;       // Revision of the pending progress reply; 0 unless `catching_up`.
+    std::size_t behind_ = 0;  // Number of watches that have not reached `progress_`.
 };
 
 }  // namespace
