@@ -28,12 +28,12 @@ struct Principal {
     return CredentialId{user.value | std::uint64_t{1} << 62};
 }
 
-// These built-in principals are the callers in this process and at its Unix sockets, whose file permissions
+// Built-in principals for the callers in this process and at its Unix sockets, whose file permissions
 // authenticate them. They exist in every state, and are not users.
 constexpr CredentialId local_root{std::uint64_t{1} << 61 | 1};
 constexpr CredentialId local_gateway{std::uint64_t{1} << 61 | 2};
 
-// These Argon2id parameters follow OWASP's "Password Storage Cheat Sheet".
+// Argon2id parameters, from OWASP's "Password Storage Cheat Sheet".
 constexpr std::uint32_t password_memory_kib = 19 << 10;
 constexpr std::uint32_t password_passes = 2;
 

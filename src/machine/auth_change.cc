@@ -299,7 +299,7 @@ class AuthDraft {
     const Auth& before_;
     const AuthChange& change_;
     AuthState state_;
-    std::vector<std::string> appended_;  // This change has added these public keys.
+    std::vector<std::string> appended_;  // Public keys that the change has added.
 };
 
 }  // namespace

@@ -18,7 +18,7 @@ constexpr std::size_t auth_bytes_max = 2 << 20;  // Bounds Auth::bytes(), and fi
 constexpr std::size_t user_keys_max = 8;
 constexpr std::size_t user_roles_max = 64;
 constexpr std::size_t cluster_keys_max = 8;  // Counts the current key and unfinished rotations.
-constexpr std::size_t node_keys_max = 64;    // This many members may have keys.
+constexpr std::size_t node_keys_max = 64;    // Number of members that may have keys.
 
 // Errors: name_not_found, name_exists, still_needed, too_large.
 [[nodiscard]] Result<Auth> changed(const Auth& auth, const AuthChange& change);

@@ -6,7 +6,7 @@
 namespace kvbus::machine {
 
 struct OperationCounts {
-    std::uint64_t puts = 0;  // These two include the operations of transactions.
+    std::uint64_t puts = 0;  // Both counts include the operations of transactions.
     std::uint64_t deletes = 0;
     std::uint64_t transactions = 0;
     std::uint64_t expired_leases = 0;

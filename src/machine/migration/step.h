@@ -51,7 +51,7 @@ struct MigrationStep {
     std::uint64_t source = 0;
     std::uint64_t run = 0;
     Revision revision{};
-    std::uint64_t offset = 0;       // This many events of the same revision precede the first record.
+    std::uint64_t offset = 0;       // Number of events of the same revision before the first record.
     std::vector<Record> records{};  // Sorted by revision.
     std::vector<MigratedLease> leases{};
 };

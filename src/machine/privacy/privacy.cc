@@ -64,7 +64,7 @@ const Privacy& Machine::privacy() const {
 
 std::uint64_t Machine::purge_number() const {
     const Erasures& erasures = state_->privacy.erasures;
-    // This runs in each iteration of the loop, so the list is searched only while a compaction is missing.
+    // The loop asks in each iteration, so the list is searched only while a compaction is missing.
     const auto is_compacted = [&](const Erasure& erasure) { return erasure.through <= compacted(); };
     const auto compacted_entries = compacted() >= state_->last_erased
                                        ? std::ssize(erasures.list)

@@ -60,7 +60,7 @@ class RetainedEvents {
 
     std::deque<Copy> copies_;
     std::size_t bytes_ = 0;
-    std::size_t trimmed_ = 0;  // This many of the oldest copies have no large value.
+    std::size_t trimmed_ = 0;  // Number of copies, from the oldest on, that have no large value.
     std::size_t trimmed_bytes_ = 0;
     std::size_t limit_ = bytes_max;
     EventPosition first_;

@@ -5,7 +5,7 @@
 
 namespace kvbus::machine {
 
-// This digest belongs to no token. Its record has the time of the last enabling, and is never evicted.
+// A digest that belongs to no token. Its record has the time of the last enabling, and is never evicted.
 inline constexpr TokenDigest enable_mark{};
 
 }  // namespace kvbus::machine

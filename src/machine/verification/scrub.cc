@@ -9,7 +9,8 @@
 namespace kvbus::machine {
 namespace {
 
-constexpr std::size_t records_per_group = 32;  // These wait for memory together.
+// Records prefetched in one batch, so that their cache misses overlap.
+constexpr std::size_t records_per_group = 32;
 
 // The cost resembles the record's part of Machine::memory_bytes().
 void check_record(RecordChecks& checks, const Key& key, const Value& value, std::int64_t& bytes) {

@@ -62,7 +62,7 @@ class StateView final : private ImageSink {
             Run::const_iterator next, end;
             bool operator<(const Rest& other) const { return next->revision > other.next->revision; }
         };
-        std::vector<Rest> bases_;  // This is a heap with the lowest revision at its top.
+        std::vector<Rest> bases_;  // A heap with the lowest revision at its top.
         std::deque<Entry>::const_iterator change_, changes_end_;
     };
 
