@@ -27,7 +27,7 @@ pb::Range range_at(const Target& target, const std::string& key, const std::stri
     range.set_key(key);
     range.set_range_end(range_end);
     range.set_revision(static_cast<std::int64_t>(target.revision().value));
-    range.set_serializable(true);  // This member has already sent that revision.
+    range.set_serializable(true);  // Safe, since the member has already sent that revision.
     return range;
 }
 

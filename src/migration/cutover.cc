@@ -100,7 +100,7 @@ class Cutover {
         log_info(fmt::format("comparing all keys at revision {}", target_.revision().value));
         (void)follower_.take_touched();
         done = compare_all_keys(source_, target_);
-        return done ? compare_changes() : done;  // This copies the leases, which count towards the quota.
+        return done ? compare_changes() : done;  // Also copies the leases, which count towards the quota.
     }
 
     Result<void> measure_round_trip() {
@@ -208,7 +208,7 @@ class Cutover {
     LeaseCopier leases_{source_, target_};
     EtcdStop stop_{options_};
     std::uint64_t auth_revision_ = 0;
-    Duration round_trip_ = Duration::max();  // It is the fastest read of etcd plus a write to kvbus.
+    Duration round_trip_ = Duration::max();  // The fastest read of etcd plus a write to kvbus.
 };
 
 }  // namespace

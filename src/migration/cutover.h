@@ -20,7 +20,7 @@ namespace kvbus::migration {
 [[nodiscard]] Result<void> conclude(const Result<void>& checked,
                                     std::string_view message = "the migration is finished");
 
-// This advice applies to a verified copy while neither side takes writes.
+// Advice for a verified copy while neither side takes writes.
 constexpr std::string_view advice_while_both_closed =
     "If all members of etcd have exited and nobody has disarmed its alarm, leave etcd stopped, and use "
     "--open-without-etcd instead of --cutover. If in doubt, start etcd, and run the command again";

@@ -7,7 +7,7 @@
 namespace kvbus::migration {
 namespace {
 
-constexpr Duration watch_silence_max = std::chrono::seconds{30};  // It applies while events are outstanding.
+constexpr Duration watch_silence_max = std::chrono::seconds{30};  // Applies while events are outstanding.
 constexpr std::size_t gathered_bytes_max = 1 << 20;
 
 pb::WatchRequest watch_of_all_keys(Revision first) {

@@ -26,7 +26,7 @@ struct Options {
     ClientOptions to{};
     std::string stop_command{};
     Duration timeout{};
-    std::set<std::string> assumed_stopped{};  // These are names or hexadecimal ids of etcd's members.
+    std::set<std::string> assumed_stopped{};  // Names or hexadecimal ids of etcd's members.
     std::vector<EtcdUrl> skipped_urls{};
     bool allows_fewer_voters = false;
 };

@@ -13,7 +13,7 @@
 namespace kvbus::migration {
 namespace {
 
-// This applies only to the first run. Later, a user that etcd lacks is one that etcd has deleted.
+// For the first run only. Later, a user that etcd lacks is one that etcd has deleted.
 Result<void> check_no_own_users(const std::vector<AuthChange>& changes) {
     using enum AuthChangeKind;
     for (const AuthChange& change : changes) {

@@ -55,8 +55,8 @@ class Target {
     std::uint64_t run_ = 0;
     bool may_be_open_ = false;  // after finish(), whatever its result
     Revision revision_;
-    Revision last_event_;            // This run has replayed events up to this revision.
-    std::uint64_t last_events_ = 0;  // It has replayed this many events of that revision.
+    Revision last_event_;            // Revision of the last event that this run has replayed.
+    std::uint64_t last_events_ = 0;  // Number of replayed events of that revision.
 };
 
 }  // namespace kvbus::migration

@@ -32,8 +32,8 @@ class EtcdMembers {
     struct Endpoint {
         EtcdUrl url;
         std::uint64_t member = 0;
-        Duration timeout{};            // It scales with the latency of the first answer.
-        std::optional<Source> idle{};  // It is empty once the connection has ended.
+        Duration timeout{};            // Scaled to the latency of the first answer.
+        std::optional<Source> idle{};  // Empty once the connection has ended.
         bool has_closed_idle = false;
         std::optional<Source> polled{};
         bool has_reported_fence = false;
@@ -42,7 +42,7 @@ class EtcdMembers {
         pb::Member listed;
         bool is_assumed_stopped = false;
         std::vector<Endpoint> endpoints{};
-        std::vector<wire::TcpUrl> peer_ports{};  // They are numeric, since a stop command may change the DNS.
+        std::vector<wire::TcpUrl> peer_ports{};  // Numeric, since a stop command may change the DNS.
     };
 
     explicit EtcdMembers(const Source& source) : source_(&source) {}

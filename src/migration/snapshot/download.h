@@ -14,7 +14,8 @@ struct Snapshot {
     bolt::EtcdSnapshot contents;
 };
 
-// It has every write that etcd had acknowledged before. Errors: those of Source and EtcdSnapshot; io.
+// The snapshot has every write that etcd had acknowledged before the call.
+// Errors: those of Source and EtcdSnapshot; io.
 [[nodiscard]] Result<Snapshot> download_snapshot(Source& source);
 
 }  // namespace kvbus::migration
