@@ -11,7 +11,7 @@ namespace kvbus::node {
 namespace {
 
 constexpr int wait_doublings_max = 6;
-constexpr int waits_of_a_stable_leader = 40;  // These are ten minutes by default.
+constexpr int waits_of_a_stable_leader = 40;  // Ten minutes by default.
 
 // A leader that cannot reach a member would take that member out of service.
 bool reaches_all_heard(const Members::Candidacy& candidacy, const raft::Status& status) {

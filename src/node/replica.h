@@ -1,4 +1,4 @@
-// This member's consensus core and state machine. Owned by the loop thread.
+// The consensus core and state machine of one member. Owned by the loop thread.
 #pragma once
 
 #include "machine/machine.h"

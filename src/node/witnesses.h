@@ -42,7 +42,7 @@ class Witnesses {
     std::optional<std::uint64_t> briefed_auth_revision_;
     Blob adopted_keys_;
 
-    NodeId reporter_;  // This witness has sent the following two.
+    NodeId reporter_;  // The witness that has sent version_ and report_.
     std::string version_;
     wire::WitnessReport report_;
 };

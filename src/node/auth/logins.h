@@ -67,7 +67,7 @@ class Logins {
     GuessLimit guesses_;
     TokenHorizon horizon_{config_.token_lifetime};
     std::vector<machine::UseToken> uses_;
-    std::set<machine::TokenDigest> proposed_;  // These uses may not be applied yet.
+    std::set<machine::TokenDigest> proposed_;  // Tokens whose proposed use may not be applied yet.
     Instant proposed_until_{};
 };
 

@@ -36,7 +36,7 @@ class Clients {
     }
     [[nodiscard]] OverloadLog& overload() { return overload_; }
     void add_overload_figures(wire::NodeStatus& status) const;
-    void add_load_shares(Instant now, wire::NodeStatus& status) const;  // These name keys and users.
+    void add_load_shares(Instant now, wire::NodeStatus& status) const;  // The shares name keys and users.
 
     // Counts the requests that were answered since the last call.
     void settle(Instant now) {

@@ -29,7 +29,7 @@ class LoadMeter {
     // A large reply counts in full, since it may weigh as much as thousands of requests.
     void add_reply(Instant now, std::string_view client, std::string_view key, std::uint64_t bytes);
 
-    // These return the largest shares first.
+    // Both lists have the largest shares first.
     [[nodiscard]] std::vector<wire::LoadShare> by_client(Instant now) const {
         return top(now, &Period::clients);
     }

@@ -15,7 +15,7 @@ namespace kvbus::node {
 struct DiskLoad {
     std::uint64_t snapshot_bytes = 0;  // Of the current snapshot.
     std::uint64_t log_bytes = 0;       // Since the current snapshot.
-    std::uint64_t all_log_bytes = 0;   // It never falls.
+    std::uint64_t all_log_bytes = 0;   // A running total, which never falls.
     std::uint64_t offered_bytes = 0;   // Of a snapshot that this member has to fetch.
     std::uint64_t writing = 0;         // The id of the snapshot that is being taken or fetched.
     std::uint64_t stored_bytes = 0;    // Of that snapshot, including its queued chunks.

@@ -109,7 +109,7 @@ CleanStop::Phase CleanStop::watch_transfer(Instant now) const {
     const bool has_ended = now >= phase_ends_;
     if (!leads()) {
         if (!replica_.core.role().leader)
-            return has_ended ? Phase::complete : phase_;  // It may need this vote.
+            return has_ended ? Phase::complete : phase_;  // The successor may need this member's vote.
         return replica_.core.membership().witnesses.empty() ? Phase::complete : Phase::following;
     }
     const raft::Status status = replica_.core.status();

@@ -27,7 +27,7 @@ class CleanStop {
     enum class Phase : std::uint8_t {
         running,
         campaigning,   // The former leader has stepped down for this member, so the election must end.
-        choosing,      // This member leads, and no other is near enough to take over.
+        choosing,      // Leading, while no other member is near enough to take over.
         transferring,  // The successor gets the rest of the log, and is elected.
         following,     // The new leader commits its first entries, which this member must not miss.
         lingering,     // The new leader takes over the leases right after those entries.

@@ -70,7 +70,7 @@ std::optional<Error> FullDisk::refusal_of_unproposed_writes(Instant now) const {
     return alarms_.refusal_of_entries();
 }
 
-// This member gets no entries until it has free space, so another member can answer sooner.
+// A member with a full disk gets no entries until it has free space, so another one can answer sooner.
 std::optional<Error> FullDisk::refusal_of_waiting_reads() const {
     if (alarms_.room() != raft::Room::none || replica_.leads()) return std::nullopt;
     return Error{Code::unavailable,

@@ -60,7 +60,7 @@ class HealthMonitor {
     bool is_damaged_ = false;  // CORRUPT then stays raised.
     Outage outage_;
     ForeignPeers foreign_peers_;
-    ForeignPeers other_foundings_;  // These peers have this cluster's id, but another history.
+    ForeignPeers other_foundings_;  // Peers with this cluster's id, but another history.
     Instant started_;
     bool had_data_ = replica_.machine.revision() > Revision{1};
     bool began_by_mistake_ = false;

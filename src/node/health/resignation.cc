@@ -17,7 +17,7 @@ bool DiskLag::is_slow(Instant now, Index commit, Index durable) {
         awaited_ = commit;
         since_ = now;
     } else if (!awaited_ && has_risen && !was_awaiting) {
-        sum_ = {};  // This disk was part of the quorum.
+        sum_ = {};  // The local disk was part of the quorum.
     }
     return awaited_ && now - since_ >= lag_min_ && sum_ + (now - since_) >= sum_max_;
 }

@@ -25,7 +25,7 @@ class Scrubber {
   private:
     Instant due_;
     Instant deadline_;
-    Instant pass_began_;  // It is `never` between two passes.
+    Instant pass_began_;  // `never` between two passes.
     Instant verified_as_of_{};
     Instant wanted_as_of_{};
 };

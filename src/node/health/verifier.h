@@ -42,7 +42,7 @@ class Verifier {
     void reported(Instant now, NodeId from, const wire::StateReport& report);
 
     struct Leadership {
-        std::span<const NodeId> voters{};  // It is empty unless this node leads.
+        std::span<const NodeId> voters{};  // Empty unless this node leads.
         std::span<const NodeId> learners{};
         // Until then the leader may be behind a restarted member, which has no earlier hash.
         bool has_applied_own_term = true;
@@ -96,7 +96,7 @@ class Verifier {
     Index applied_;
     std::array<Known, recent_max> recent_{};  // A ring buffer, by log index.
     Known answered_;                          // A verdict on the last report may still arrive.
-    std::optional<std::pair<NodeId, wire::StateCheck>> waiting_;  // Its index is not applied yet.
+    std::optional<std::pair<NodeId, wire::StateCheck>> waiting_;  // A check whose index is not applied yet.
 
     std::optional<Round> round_;  // Only a leader has a round.
     Duration round_trip_{};

@@ -57,7 +57,7 @@ class HistoryCopier {
     wire::HistoryRequest request_;  // The last one.
     Instant requested_{};
     Instant round_ended_{};
-    NodeId last_holder_;  // It is asked first.
+    NodeId last_holder_;  // The member to ask first in the next round.
     std::uint64_t piece_bytes_ = piece_bytes_min;
     std::uint64_t losses_ = 0;
     Duration round_pause_ = round_pause_min;

@@ -48,7 +48,7 @@ class DiskHistory {
     struct Waiting {
         Asker asker{};
         machine::OwnedSpan keys{};
-        Revision from{};  // These two are of a DiskHistoryRequest.
+        Revision from{};  // `from` and `reads` apply to a DiskHistoryRequest only.
         machine::Level reads{};
         std::optional<std::chrono::milliseconds> time{};  // Of TimesAround.
         Revision newest{};                 // The cluster's revision at that query; none: unknown.
@@ -76,7 +76,7 @@ class DiskHistory {
     std::optional<HistoryRecorder> recorder_;
     HistoryCopier copier_;
     std::optional<std::uint64_t> erasures_passed_on_;
-    Revision durable_end_ = machine::revision_max;  // It stays so without a recorder.
+    Revision durable_end_ = machine::revision_max;  // Stays revision_max without a recorder.
     Revision syncing_end_;                          // Set while a SyncFiles is not answered.
     bool is_trusted_ = false;                       // Both are those of the last turn.
     bool had_caught_up_ = false;

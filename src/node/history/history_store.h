@@ -29,7 +29,7 @@ struct EraseBefore {
     Revision end;  // The next block begins with this revision.
 };
 
-struct SyncFiles {};  // It is its own answer, which comes once all earlier blocks are durable or lost.
+struct SyncFiles {};  // Also the answer, which comes once all earlier blocks are durable or lost.
 
 // The three steps of a copy (copier.h). The holder answers a wire::HistoryRequest with a piece.
 struct FindMissing {};  // The answer has the most urgent range first.
@@ -67,9 +67,9 @@ class HistoryStore {
 
     // Removes the erased changes from the files, and from all later blocks.
     virtual void erase(const machine::Erasures& erasures) = 0;
-    // Those that may still have changes of the first `erasures`.
+    // Number of files that may still have changes covered by the first `erasures`.
     [[nodiscard]] virtual std::uint64_t files_to_erase(std::uint64_t erasures) const = 0;
-    // It rises when FindMissing may have a new answer. The node then gets a turn.
+    // A counter that rises when FindMissing may have a new answer. The node then gets a turn.
     [[nodiscard]] virtual std::uint64_t losses() const = 0;
 
     [[nodiscard]] virtual std::uint64_t bytes() const = 0;

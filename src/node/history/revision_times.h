@@ -13,7 +13,7 @@ namespace kvbus::node {
 
 class RevisionTimes {
   public:
-    static constexpr std::size_t spans_max = 4096;  // This suffices for ten years.
+    static constexpr std::size_t spans_max = 4096;  // Enough for ten years.
 
     void note(Instant now, Revision current) {
         if (spans_.empty() || current > spans_.back().last) add(now, current);

@@ -31,7 +31,7 @@ class CloneDetector {
         std::uint64_t id = 0;
         std::string name;
         std::string place;
-        Instant first;  // These are the times of the first and the latest greeting.
+        Instant first;  // Times of the first and the latest greeting.
         Instant last;
     };
     [[nodiscard]] std::vector<std::string> places(Instant now, NodeId node) const;

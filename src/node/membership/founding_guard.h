@@ -48,7 +48,7 @@ class FoundingGuard {
 
     [[nodiscard]] const std::vector<wire::Epoch>& epochs() const;
     [[nodiscard]] raft::EntryId last_before_no_ops() const;
-    [[nodiscard]] raft::EntryId committed() const;  // Its term is zero if unknown.
+    [[nodiscard]] raft::EntryId committed() const;  // The term is zero if unknown.
     [[nodiscard]] wire::LogIdentity identity() const;
     [[nodiscard]] Verdict compare_logs(Instant now, const wire::PeerFrame& frame);
     [[nodiscard]] bool differs_at_commit_of(const wire::LogIdentity& other) const;
@@ -61,9 +61,9 @@ class FoundingGuard {
     Replica& replica_;
     raft::EntryId before_no_ops_;  // Only no-ops follow this entry, up to the next one.
     raft::EntryId last_no_op_;
-    Term epoch_term_;                 // This node has committed its epoch as the leader of that term.
-    std::map<NodeId, Proof> proofs_;  // It lists the peers whose last frame proved them foreign.
-    std::set<NodeId> empty_peers_;    // Their last frames named no founding, while this node had none either.
+    Term epoch_term_;                 // The term in which this node, as leader, has committed its epoch.
+    std::map<NodeId, Proof> proofs_;  // Peers whose last frame proved them foreign.
+    std::set<NodeId> empty_peers_;    // Peers whose last frame named no founding, while this node had none.
     bool has_heard_leader_ = false;   // Then the members were not all empty.
     mutable Blob directory_;          // epochs_ caches the decoded form of these bytes.
     mutable std::vector<wire::Epoch> epochs_;

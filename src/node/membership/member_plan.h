@@ -17,7 +17,7 @@ namespace kvbus::node {
 struct Standing {
     bool is_heard = false;       // The member has replied recently.
     bool has_caught_up = false;  // The entries that it lacks are in flight.
-    bool has_nothing = false;    // Its log seems empty, so it may not vote yet (newcomer.h).
+    bool has_nothing = false;    // The member's log seems empty, so it may not vote yet (newcomer.h).
 };
 using StandingOf = std::function<Standing(NodeId)>;
 

@@ -38,7 +38,7 @@ class Members {
     // ignored.
     void measured(NodeId node, Duration round_trip);
     [[nodiscard]] Duration round_trip() const;
-    [[nodiscard]] Duration round_trip_of_election() const;  // It includes the witnesses.
+    [[nodiscard]] Duration round_trip_of_election() const;  // Includes the witnesses.
 
     [[nodiscard]] bool is_witness(NodeId node) const;
     // A learner's greeting must show that, since the local log may not know yet that it is a witness.
@@ -59,7 +59,7 @@ class Members {
 
     // A member may hold the level, so that the cluster can go back to an older release. Zero holds nothing.
     void hold_level(machine::Level level) { own_held_level_ = level; }
-    [[nodiscard]] machine::Level held_level() const;  // This is the lowest that a member has announced.
+    [[nodiscard]] machine::Level held_level() const;  // The lowest that any member has announced.
     [[nodiscard]] machine::Level own_level() const { return lower_of(self_reads_, own_held_level_); }
 
     // Returns the highest level that all members support and allow, or zero if one of them has not greeted

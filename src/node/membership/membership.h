@@ -64,7 +64,7 @@ class Membership {
     Answers& answers_;
 
     Members members_;
-    std::set<NodeId> unanswered_;         // These members have not replied to the last greeting.
+    std::set<NodeId> unanswered_;         // Members that have not replied to the last greeting.
     std::map<NodeId, Instant> answered_;  // The last reply of each member arrived then.
     std::map<NodeId, std::string> plain_urls_;
     Index as_of_;

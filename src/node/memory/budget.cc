@@ -20,21 +20,21 @@ constexpr std::uint64_t kernel_divisor = 32;
 struct BudgetShare {
     std::uint64_t divisor;
     std::uint64_t bytes_min;
-    std::uint64_t requests_min = 0;  // This many requests of the maximum size must fit.
+    std::uint64_t requests_min = 0;  // Number of requests of the maximum size that must fit.
 };
 // A full queue rejects or drops work, so the queues get most of the headroom: about two thirds together.
 constexpr BudgetShare requests_share{10, 4 * mib, 2};
 constexpr BudgetShare socket_queue_share{6, 8 * mib, 2};
 constexpr BudgetShare watch_cache_share{8, 0, 4};  // Half of it must hold a value and its predecessor.
 constexpr BudgetShare archive_queue_share{4, 0, 2};
-// These limits only cost speed, so they get about a third of the headroom together.
+// Limits that only cost speed. Together they get about a third of the headroom.
 constexpr BudgetShare log_cache_share{16, 2 * mib};
 constexpr BudgetShare uncommitted_share{24, 2 * mib};
 constexpr BudgetShare history_block_share{64, mib / 2};
 constexpr BudgetShare freed_share{8, 8 * mib};
 constexpr BudgetShare holes_share{32, mib};
 constexpr BudgetShare snapshot_pause_share{32, mib};  // One chunk must fit.
-// These are fractions of the total and of the quota.
+// Fractions of the total and of the quota, respectively.
 constexpr BudgetShare range_reply_share{32, 2 * mib};  // Four ranges may be in progress at once.
 constexpr BudgetShare saved_replies_share{4, 1};  // Most of the quota is for keys. 0 would mean no limit.
 

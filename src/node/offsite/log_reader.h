@@ -1,6 +1,6 @@
 // Serves the applied log to the uploader of an off-site copy. Owned by the loop thread.
 //
-// It keeps no entry for a reader, so a slow one costs the member nothing, and begins anew from a snapshot.
+// No entry is kept for a reader, so a slow one costs the member nothing, and begins anew from a snapshot.
 #pragma once
 
 #include <vector>
@@ -17,7 +17,7 @@ class LogReader {
         : replica_(replica), disk_(disk), answers_(answers), last_change_(now) {}
 
     void serve(Instant now, const Asker& asker, const wire::LogRequest& request);
-    // Its own fetches are those that name no follower.
+    // A fetch that names no follower is one of this reader's.
     void fetched(Instant now, const raft::LogFetch& fetch, const std::vector<raft::Entry>& entries);
     void state_changed(Instant now) { last_change_ = now; }
 

@@ -63,7 +63,7 @@ void Reads::lose_changes(Revision first) {
 void Reads::refuse_waiting_for_changes(const Error& why) {
     ranges_.refuse_all(why);
     watches_.refuse_all(why, answers_);
-    lock_queues_.refuse_all({Code::outcome_unknown, why.message}, answers_);  // Their keys stay queued.
+    lock_queues_.refuse_all({Code::outcome_unknown, why.message}, answers_);  // The keys stay queued.
 }
 
 }  // namespace kvbus::node

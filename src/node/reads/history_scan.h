@@ -47,7 +47,7 @@ class HistoryScan {
 
     WatchPace pace_;
     WatchBudget budget_{0};
-    std::map<WatchPosition, WatchGroups> this_pass_, next_pass_;  // These groups are not active yet.
+    std::map<WatchPosition, WatchGroups> this_pass_, next_pass_;  // Groups that are not active yet.
     WatchSet active_;
     WatchPosition position_;
     std::uint64_t scanned_ = 0;  // Counts the changes since active_ was last empty.

@@ -240,7 +240,7 @@ void Reads::refuse_waiting_for_entries(const Error& why) {
     }
     std::erase_if(groups_, std::mem_fn(&Group::empty));
     watches_.refuse_all(why, answers_);
-    lock_queues_.refuse_all({Code::outcome_unknown, why.message}, answers_);  // Their keys stay queued.
+    lock_queues_.refuse_all({Code::outcome_unknown, why.message}, answers_);  // The keys stay queued.
 }
 
 // --- answering ---------------------------------------------------------------------------------------------

@@ -53,7 +53,7 @@ class WatchEvents {
   private:
     std::vector<Shared> parts_;
     std::size_t parts_bytes_ = 0;
-    wire::WatchReplyBuilder tail_;  // These events follow parts_.
+    wire::WatchReplyBuilder tail_;  // Events after those of parts_.
 };
 
 struct WatchGroup;
@@ -68,7 +68,7 @@ struct WatchGroup {
     WatchPosition position{};                // Stale while the group is in a WatchSet.
     bool has_lost_event = false;             // The event at `position` matches, but its values were dropped.
 
-    // These fields locate the group in its WatchSet.
+    // The group's position in its WatchSet.
     std::vector<WatchGroups::iterator>* bucket = nullptr;
     std::size_t index_in_bucket = 0;
     std::multimap<Instant, WatchGroups::iterator>::iterator by_deadline{};  // Valid only without events.

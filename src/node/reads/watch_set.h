@@ -68,14 +68,14 @@ class WatchSet {
     void make_due(Group group, Instant from, const std::function<bool(const Asker&)>& should_expire);
     void update_deadline(Group group);
 
-    WatchGroups idle_;   // These groups have no events.
-    WatchGroups woken_;  // These groups have events, and can take more.
+    WatchGroups idle_;   // Groups without events.
+    WatchGroups woken_;  // Groups that have events, and can take more.
     WatchGroups full_;
     RangeIndex<std::vector<Group>> by_range_;
     std::multimap<Instant, Group> by_deadline_;  // Indexes idle_.
     std::uint64_t bytes_ = 0;
 
-    // These buffers are reused for each change.
+    // Buffers that are reused for each change.
     Match match_;
     std::array<Encoding, 4> encodings_;  // Indexed by the options prev_kv and keys_only.
 };

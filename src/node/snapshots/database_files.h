@@ -39,7 +39,7 @@ class DatabaseFiles {
     struct File {
         Instant expires;
         std::string tag;
-        std::unique_ptr<bolt::DatabaseWriter> writer{};  // It is null while the file waits, or has failed.
+        std::unique_ptr<bolt::DatabaseWriter> writer{};  // Null while the file waits, or has failed.
         bool has_failed = false;
         std::uint64_t offset = 0;  // `piece` begins there.
         wire::DatabasePiece piece{};

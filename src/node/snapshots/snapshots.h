@@ -36,7 +36,7 @@ class Snapshots {
     void on_chunk_request(Instant now, NodeId from, const wire::ChunkRequest& request, bool is_trusted);
     void on_chunk_reply(Instant now, const wire::ChunkReply& reply);
 
-    // These are disk completions. install() returns true if the snapshot has replaced the state machine.
+    // Completions of disk jobs. install() returns true if the snapshot has replaced the state machine.
     void published(Instant now, const wire::SnapshotManifest& manifest, raft::EntryId log_start);
     void log_dropped(Instant now, raft::EntryId log_start);
     void unpublished(std::uint64_t snapshot) { taker_.unpublished(snapshot); }

@@ -71,7 +71,7 @@ class SnapshotTaker {
     [[nodiscard]] bool is_walking() const { return walk_ != nullptr; }
     [[nodiscard]] bool is_publishing() const { return publishing_ != 0; }
     [[nodiscard]] Instant deadline() const { return due_; }
-    // These describe the current snapshot, and are zero without one.
+    // Index and size of the current snapshot; zero without one.
     [[nodiscard]] Index last_index() const { return last_index_; }
     [[nodiscard]] std::uint64_t last_bytes() const { return last_bytes_; }
     [[nodiscard]] DiskLoad disk_load() const;
@@ -121,7 +121,7 @@ class SnapshotTaker {
     std::uint64_t log_bytes_at_last_ = 0;  // The same two for log_bytes_.
     std::uint64_t log_bytes_at_walk_ = 0;
     std::uint64_t stored_bytes_ = 0;  // Of the snapshot in progress.
-    // This member counts its interval from the same entry as we do. Zero means all members, as at the start.
+    // A member that counts its interval from the same entry as we do. Zero means all, as at the start.
     std::optional<NodeId> in_step_with_ = NodeId{};
     std::deque<Sample> samples_;
     Instant due_ = never;

@@ -28,7 +28,7 @@ class DuplicateFilter {
   private:
     struct Sender {
         std::uint64_t next = 0;           // All ids seen are lower.
-        std::set<std::uint64_t> missing;  // These lower ids were overtaken or lost.
+        std::set<std::uint64_t> missing;  // Ids below `next` that were overtaken or lost.
         Instant heard;
     };
     [[nodiscard]] Sender& sender(Instant now, NodeId from, std::uint64_t origin);

@@ -49,7 +49,7 @@ class Forwarding {
 
     struct Refusal {
         std::string_view reason;
-        bool is_final = false;       // This copy will never take effect.
+        bool is_final = false;       // Whether the refused copy will never take effect.
         bool by_any_leader = false;  // Another leader would say the same.
     };
     // The leader rejected or lost this copy. Returns the write if by_any_leader and no copy can apply.
@@ -117,7 +117,7 @@ class Forwarding {
     std::vector<wire::ForwardedOutcome> answers_;  // Each has the id of its entry, which may be removed.
     std::uint64_t cost_ = 0;
     bool has_resends_ = false;
-    Duration slowest_answer_{};  // It counts until slowest_answer_expiry_.
+    Duration slowest_answer_{};  // Longest recent wait for an answer; valid until its expiry.
     Instant slowest_answer_expiry_ = at_once;
     ClientId session_;
     std::uint64_t session_window_;

@@ -68,10 +68,10 @@ class Proposals {
     [[nodiscard]] std::vector<PendingWrite> take_unproposed(machine::ClusterTime time);
 
     struct Abandoned {
-        std::vector<PendingWrite> unproposed;  // These copies have had no effect.
+        std::vector<PendingWrite> unproposed;  // Writes whose copies here have had no effect.
         std::vector<PendingWrite> proposed;    // The next leader may still commit these.
     };
-    // This node no longer leads.
+    // Called when the node no longer leads.
     [[nodiscard]] Abandoned abandon();
 
     // Returns the proposed writes and the repeats that have timed out. Their commands stay in flight, so the
@@ -101,7 +101,7 @@ class Proposals {
 
     wire::BatchBuilder builder_;
     std::vector<PendingWrite> gathered_;  // Parallels the commands in builder_.
-    std::deque<Batch> sealed_;            // These batches are complete, but not proposed yet.
+    std::deque<Batch> sealed_;            // Batches that are complete, but not proposed yet.
     std::deque<Batch> proposed_;
     std::size_t proposed_writes_ = 0;
     WriteBatcher batcher_;

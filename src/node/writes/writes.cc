@@ -157,7 +157,7 @@ void Writes::began_leading(Instant now) {
 
 // A frame that names a term is for the leader of that term alone, which decides once on each copy in it.
 void Writes::on_forward(Instant now, NodeId from, wire::Forward& forward) {
-    replica_.core.suspend_pacing(now, from);  // Its clients may read there what they wrote.
+    replica_.core.suspend_pacing(now, from);  // The sender's clients may read there what they wrote.
     if (forward.announced_bytes != 0) replica_.core.frame_announced(now, from, forward.announced_bytes);
     const bool names_term = forward.term > Term{};
     const bool is_for_this =

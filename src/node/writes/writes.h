@@ -162,7 +162,7 @@ class Writes {
     ShortestTtl shortest_ttl_;
     Instant next_clock_tick_{};
     Instant uncommitted_since_ = never;  // Proposals have waited since then, and none was applied.
-    Term clock_term_;                    // This leader has applied all entries from before this term.
+    Term clock_term_;  // The last term in which this leader has applied all earlier entries.
     std::pair<Term, machine::Level> level_proposed_;
     std::uint64_t history_bytes_tried_ = 0;  // The history had this size at the last entry to release it.
     std::uint64_t leases_drawn_ = 0;
