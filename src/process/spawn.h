@@ -20,7 +20,7 @@ struct SpawnOptions {
     std::string log_path{};                         // If set, stdout and stderr are appended to this file.
     bool new_process_group = false;
     int death_signal = 0;                // The child gets this signal when the calling thread ends.
-    std::vector<int> default_signals{};  // These signals are reset to their default action.
+    std::vector<int> default_signals{};  // Signals that are reset to their default action.
     bool unblocks_signals = false;
     void (*before_exec)() = [] {};  // Runs in the child, and must be async-signal-safe.
     // If set, spawn() does not wait for exec, and a child that cannot exec exits with this status.
