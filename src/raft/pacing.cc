@@ -51,7 +51,7 @@ bool send_now(State& state, Progress& follower) {
     Pace& pace = follower.pace;
     pace.has_waiting_news = false;
     if (state.send.size() == sent_before) return false;
-    // This is a token bucket: next_send lies one interval further back for each available token.
+    // A token bucket: next_send lies one interval further back for each available token.
     const Duration interval = state.config.pacing_interval;
     pace.next_send = std::clamp(pace.next_send, state.now - pacing_burst * interval, state.now) + interval;
     return true;
@@ -63,7 +63,7 @@ void send_news(State& state) {
     bool has_sent = false;
     for (Progress& follower : state.leadership->followers) {
         if (!state.leadership->witnesses.empty() && is_witness(state.membership(), follower.id())) {
-            follower.pace.has_waiting_news = false;  // It gets only the regular heartbeats.
+            follower.pace.has_waiting_news = false;  // A witness gets only the regular heartbeats.
             continue;
         }
         follower.pace.has_waiting_news = has_updates(state, follower);

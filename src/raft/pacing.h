@@ -16,7 +16,7 @@
 
 namespace kvbus::raft {
 
-constexpr int pacing_burst = 16;  // This many messages pass without delay.
+constexpr int pacing_burst = 16;  // Number of messages that pass without delay.
 
 void send_news(State& state);  // Only a leader may call these two.
 [[nodiscard]] Instant pacing_deadline(const State& state);

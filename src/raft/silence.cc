@@ -57,7 +57,7 @@ void hear_former_follower(State& state) {
     if (has_led && state.config.stall_min > Duration{}) state.election.deadline = state.now;
 }
 
-// This node may have got one heartbeat more than the candidate.
+// The timeout is one heartbeat shorter, since this node may have got one more than the candidate.
 bool suspects_leader(const State& state) {
     const Duration silent = state.now - state.election.leader_heard;
     return may_act_early(state) && silent >= state.config.leader_timeout - state.config.heartbeat_interval;
