@@ -19,7 +19,7 @@ struct ConvertedSnapshot {
     bool had_hash = false;  // A copy of member/snap/db has no hash.
     std::uint64_t leases = 0;
     AuthState users{};
-    std::string warning{};  // It names what was repaired, if anything.
+    std::string warning{};  // What was repaired; empty if nothing was.
 };
 
 struct ConversionOptions {

@@ -13,7 +13,7 @@ namespace {
 
 using HeadNumbers = std::array<std::uint64_t, 7>;
 static_assert(block_head_bytes == sizeof(HeadNumbers) + sizeof(std::uint64_t));
-constexpr std::uint64_t block_format = 1;              // It is the seed of the head's hash.
+constexpr std::uint64_t block_format = 1;              // The seed of the head's hash.
 constexpr std::uint32_t section_bytes_max = 64 << 20;  // A block may end with two of the largest values.
 
 Error damaged_block(const File& file, std::uint64_t offset) {

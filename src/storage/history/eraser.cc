@@ -41,7 +41,7 @@ Revision HistoryEraser::floor() const {
     return std::max(files_.mark().floor, through ? Revision{through.value + 1} : Revision{});
 }
 
-// It looks at every byte, since blocks beyond the file's revisions and a torn end may have values too.
+// Looks at every byte, since blocks beyond the file's revisions and a torn end may have values too.
 bool HistoryEraser::is_clean(const HistoryFile& file, const File& source) const {
     const Result<std::uint64_t> size = source.size();
     bool is_clean = size && file.first >= floor();

@@ -39,7 +39,7 @@ class HistoryEraser {
     ChangeFilter filter_;
     bool is_busy_ = false;
     std::deque<HistoryFile> unchecked_;
-    std::optional<File> source_;  // These three are of the first unchecked file, while it is rewritten.
+    std::optional<File> source_;  // The rewrite of the first unchecked file, with target_ and offset_.
     std::optional<FileRewrite> target_;
     std::uint64_t offset_ = 0;
 };

@@ -222,7 +222,7 @@ Result<void> HistoryFiles::replace(Revision first, const HistoryFile& rest,
                                    const std::filesystem::path& written) {
     const auto file = std::ranges::find_if(
         files_, [&](const HistoryFile& each) { return each.first == first && each.bytes > 0; });
-    if (file == files_.end()) return {};  // It has exceeded a bound meanwhile.
+    if (file == files_.end()) return {};  // The file has exceeded a bound meanwhile.
     const Revision former_end = end();
     if (rest.first < rest.end) {
         Result<void> replaced = rename(*file, rest);

@@ -30,16 +30,16 @@ struct HistoryBounds {
 };
 
 struct HistoryFile {
-    Revision first, end;  // It has the revisions from `first` to before `end`.
+    Revision first, end;  // The file's revisions, from `first` to before `end`.
     // When the first and the last of those were applied, or else stored; since 1970.
     std::chrono::milliseconds first_time{}, last_time{};
     std::uint64_t bytes = 0;
-    bool is_open = false;  // Its name lacks `end` and `last_time`, since blocks may follow.
+    bool is_open = false;  // Blocks may follow, so the name lacks `end` and `last_time`.
 
     [[nodiscard]] std::string name() const;
 };
 
-// It is stored beside the files.
+// How far the files are erased. Stored in the same directory.
 struct ErasureMark {
     std::uint64_t erasures = 0;  // The files have no change that the first so many erasures cover.
     Revision floor{};  // All changes before this revision were erased, and must not be copied again.
@@ -107,7 +107,7 @@ class HistoryFiles {
     Revision trimmed_end_;
     std::optional<File> open_;         // The newest file, while blocks are appended to it.
     machine::EventPosition open_end_;  // The end of its last block.
-    bool ends_timed_ = false;          // Its last revision has a time.
+    bool ends_timed_ = false;          // Whether its last revision has a time.
 };
 
 // Files are written under names with this extension, which a start removes.

@@ -193,7 +193,7 @@ std::vector<wire::TimeSpan> HistoryReader::times_around(std::chrono::millisecond
     return found({});
 }
 
-// It reads no more heads than it must, since it is asked of every file.
+// Reads no more heads than necessary, since it is called for every file.
 Revision HistoryReader::first_timed(const HistoryFile& file) {
     const Result<File> opened = File::open(files_.path_of(file), O_RDONLY);
     for (std::uint64_t offset = 0;;) {

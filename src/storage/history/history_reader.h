@@ -27,12 +27,12 @@ class HistoryReader {
     [[nodiscard]] Revision first_timed(const HistoryFile& file);
     // Whether any revision from `first` to before `end` has a time.
     [[nodiscard]] bool has_times(Revision first, Revision end);
-    // Those before any damaged head; none if the file cannot be opened. They last until the next call.
+    // The blocks before any damaged head; none if the file cannot be opened. Valid until the next call.
     [[nodiscard]] std::span<const BlockHead> blocks_of(const HistoryFile& file);
 
     // A file counts as damaged from the first read that fails. It is known by its first revision.
     [[nodiscard]] bool is_damaged(const HistoryFile& file) const { return damaged_.contains(file.first); }
-    [[nodiscard]] std::uint64_t damage_count() const { return damage_count_; }  // It never falls.
+    [[nodiscard]] std::uint64_t damage_count() const { return damage_count_; }  // Never falls.
     void note_damage(Revision first) { damage_count_ += damaged_.insert(first).second ? 1 : 0; }
     void forget_damage(Revision first) { damaged_.erase(first); }
 
@@ -43,7 +43,7 @@ class HistoryReader {
     struct OpenFile {
         File file;
         Revision first;
-        std::vector<BlockHead> blocks{};  // Those before any damaged head.
+        std::vector<BlockHead> blocks{};  // The blocks before any damaged head.
     };
     [[nodiscard]] std::vector<wire::TimeSpan> times_in(const File& file, Revision first,
                                                        const BlockHead& block);

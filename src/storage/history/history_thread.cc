@@ -139,7 +139,7 @@ void HistoryThread::continue_erasure() {
         log_warn("an erasure cannot go on, and is tried again: " + done.error().message);
     const Instant now = monotonic_now();
     next_erasure_step_ = now + (done ? now - began : history_trim_interval);
-    if (!eraser_.is_busy()) ++incomplete_blocks_;  // It may have dropped a file.
+    if (!eraser_.is_busy()) ++incomplete_blocks_;  // The eraser may have dropped a file.
 }
 
 void HistoryThread::publish_figures() {

@@ -73,7 +73,7 @@ class HistoryThread final : public node::HistoryStore {
     HistoryEraser eraser_{files_, compressor_};
     HistoryExchange exchange_{files_, reader_, compressor_};
     AgeGuard age_guard_;
-    std::uint64_t incomplete_blocks_ = 0;  // Those that follow a gap, or lack times.
+    std::uint64_t incomplete_blocks_ = 0;  // Number of blocks that follow a gap, or lack times.
     Instant next_erasure_step_{};
     bool waits_for_age_ = false;
     Instant next_sync_{};

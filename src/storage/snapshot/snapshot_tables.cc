@@ -125,8 +125,8 @@ struct SnapshotTables::Snapshot {
 
     std::map<wire::ChunkName, Place> chunks;
     std::uint64_t next_serial = 0;
-    bool is_own = true;                 // This process wrote it. An older table may be hard-linked to a copy.
-    std::function<void()> after_write;  // It is set only during store().
+    bool is_own = true;  // Written by this process. An older table may be hard-linked to a copy.
+    std::function<void()> after_write;  // Set only during store().
     std::unique_ptr<rocksdb::Env> env =
         rocksdb::NewCompositeEnv(std::make_shared<TableFileSystem>(after_write));
     std::unique_ptr<rocksdb::SstFileWriter> table;  // Null once the table is ingested.

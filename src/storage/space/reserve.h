@@ -54,7 +54,7 @@ class Reserve {
     std::uint64_t floor_;
     std::array<std::uint64_t, 2> max_;  // Both count files, by FileSize.
     std::array<std::uint64_t, 2> kept_;
-    bool was_kept_ = false;  // This or an earlier process has created the reserve.
+    bool was_kept_ = false;  // Whether this or an earlier process has created the reserve.
     mutable std::mutex mutex_;
 };
 

@@ -43,7 +43,7 @@ class WalEntryReader {
     [[nodiscard]] Result<std::optional<StoredEntry>> next();
 
   private:
-    [[nodiscard]] Result<bool> read_batch();  // These two return false at the end of the segment.
+    [[nodiscard]] Result<bool> read_batch();  // Both functions return false at the end of the segment.
     [[nodiscard]] Result<bool> read_record(std::string& record);
     [[nodiscard]] Error damage() const;
 

@@ -45,7 +45,7 @@ class LogFile {
     // Writes the content from `offset` on once more, and syncs the file.
     [[nodiscard]] Result<void> rewrite(std::uint64_t offset) const;
 
-    // This many bytes of content reach the disk whole or not at all.
+    // Number of bytes of content that reach the disk whole or not at all.
     [[nodiscard]] std::size_t atomic_bytes() const { return stamp_ ? sector_content_bytes : sector_bytes; }
     [[nodiscard]] const File& file() const { return file_; }
 

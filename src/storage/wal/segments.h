@@ -52,7 +52,7 @@ class Segments {
 
   private:
     struct Segment {
-        bool is_own = false;  // This process created the segment.
+        bool is_own = false;  // Whether this process has created the segment.
         bool is_flushed = false;
         bool is_dropped = false;
     };

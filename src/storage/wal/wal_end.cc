@@ -107,7 +107,7 @@ LastRecord judge(std::string_view wal, std::size_t begin, std::size_t sector) {
         flipped += part == Part::maybe_flipped ? 1 : 0;
         has_end = part == Part::whole ? Fragment(wal, at).ends_record() : true;
     }
-    // Its zeros may be data, and then one flipped bit is all that is wrong.
+    // The zeros of the one suspect part may be data, and then one flipped bit is all that is wrong.
     if (torn == 0 && flipped == 1 && has_end) return LastRecord::damaged;
     return torn + flipped == 0 && has_end ? LastRecord::whole : LastRecord::torn;
 }
