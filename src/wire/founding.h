@@ -37,7 +37,7 @@ struct LogIdentity {
     Term commit_term{};  // of the entry at `commit`
     // The receiver's commit index at which the sender found the two logs contradictory, if it did.
     Index contradicted_at{};
-    Epoch newest_committed{};  // It is set only if that is not `newest`.
+    Epoch newest_committed{};  // Set only if it differs from `newest`.
     // Set while the committed log ends with no-ops: two histories may have the same one behind different
     // writes.
     raft::EntryId before_no_ops{};

@@ -17,13 +17,13 @@ struct KeyFile {
     std::string name;
     std::string public_key{};
     std::string secret_key{};
-    std::string server_key{};       // This is the cluster's public key.
+    std::string server_key{};       // The cluster's public key.
     std::string next_server_key{};  // Set during a rotation.
     std::vector<std::string> endpoints{};
 
     // Only a member's file has the following fields.
     std::string server_secret_key{};
-    std::vector<NamedKey> nodes{};    // These peers are admitted until the state reaches `auth_revision`.
+    std::vector<NamedKey> nodes{};    // Peers admitted until the state reaches `auth_revision`.
     std::uint64_t auth_revision = 0;  // 0: until its state has this cluster key
     std::string root_key{};           // The first start gives root this public key.
     ClusterId cluster{};              // `auth_revision` applies to this cluster only, not to a restored one.

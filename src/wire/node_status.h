@@ -79,11 +79,11 @@ struct NodeStatus : EndpointStatus {
     std::uint64_t disk_history_bytes = 0;
     std::uint64_t disk_history_first_revision = 0;
     std::uint64_t disk_history_reach_ms = 0;
-    std::string export_warning{};    // It says why a stop of kvbus-etcd would not export.
-    std::uint64_t held_level = 0;    // This is the lowest hold-level of the members, or 0.
+    std::string export_warning{};    // Why a stop of kvbus-etcd would not export, or empty.
+    std::uint64_t held_level = 0;    // The lowest hold-level of the members, or 0.
     std::uint64_t records_hash = 0;  // See Machine::records_hash(). It is 0 while unknown.
     CertificateStatus certificate{};
-    // These counters are for etcd's metrics.
+    // Counters for etcd's metrics.
     machine::OperationCounts operations{};
     std::uint64_t log_bytes_written = 0;
     std::uint64_t slow_applies = 0;
@@ -101,7 +101,7 @@ struct NodeStatus : EndpointStatus {
     WitnessReport witness_report{};
     std::uint64_t slows_writes = 0;
     std::string slows_writes_for{};
-    // These include etcd's API in the node's process.
+    // Load figures, which include etcd's API in the node's process.
     std::uint64_t queued_calls = 0;
     std::uint64_t queue_wait_us = 0;
     std::uint64_t api_busy_permille = 0;

@@ -37,7 +37,7 @@ struct LogPiece {
     // The member's cluster time, and how long ago the entry that set it was applied at the latest.
     std::chrono::milliseconds cluster_time{};
     std::chrono::milliseconds idle{};
-    std::vector<raft::Entry> entries{};  // Their indexes are not sent.
+    std::vector<raft::Entry> entries{};  // Sent without their indexes.
 };
 
 constexpr std::size_t offsite_copies_max = 8;

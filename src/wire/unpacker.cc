@@ -42,7 +42,7 @@ struct Unpacker::Collector : msgpack::null_visitor {
 };
 
 Unpacker::Unpacker(std::string_view bytes, std::size_t values_max) {
-    values_.reserve(16);  // This fits a heartbeat, a vote or an acknowledgement.
+    values_.reserve(16);  // Enough for a heartbeat, a vote or an acknowledgement.
     Collector collector{{}, values_, values_max, bytes.size()};
     std::size_t end = 0;
     if (msgpack::parse(bytes.data(), bytes.size(), end, collector)) rest_ = bytes.substr(end);

@@ -1,6 +1,6 @@
 // What the field peer_url of a member holds. Pure.
 //
-// Its text is tcp://HOST:PORT. Under kvbus-etcd and from level_peer_urls on, a space and all of etcd's peer
+// The text is tcp://HOST:PORT. Under kvbus-etcd and from level_peer_urls on, a space and all of etcd's peer
 // URLs may follow, with commas between.
 #pragma once
 

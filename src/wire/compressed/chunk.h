@@ -1,8 +1,8 @@
 // The compressed form of a snapshot's chunk, from level_compression on (PROTOCOL.md, 14). Pure.
 //
-// It is the byte 0xc1, which begins no msgpack value; the size and the hash of the plain chunk; and a zstd
-// frame. A manifest sums the plain sizes and hashes, since the output of zstd varies with its version. So a
-// client can save and check a backup without a decompressor, and one snapshot may mix both forms.
+// The form is the byte 0xc1, which begins no msgpack value; the size and the hash of the plain chunk; and a
+// zstd frame. A manifest sums the plain sizes and hashes, since the output of zstd varies with its version.
+// So a client can save and check a backup without a decompressor, and one snapshot may mix both forms.
 #pragma once
 
 #include <cstddef>

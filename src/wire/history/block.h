@@ -47,7 +47,7 @@ struct IndexedEvent {
     [[nodiscard]] machine::EventPosition position() const { return {record.mod_revision, offset}; }
 };
 
-// It has all changes from `first` to before `end`, except those with an unrecorded prefix.
+// All changes from `first` to before `end`, except those with an unrecorded prefix.
 struct HistoryBlock {
     machine::EventPosition first{}, end{};
     BlockPreamble preamble{};

@@ -27,7 +27,7 @@ struct MissingHistory {
 };
 
 struct HistoryRequest {
-    std::uint64_t id = 0;  // It comes back in the piece.
+    std::uint64_t id = 0;  // Echoed in the piece that answers the request.
     MissingHistory missing;
     std::uint64_t offset = 0;  // In the excerpt. Beyond 0, the range is that of the first piece.
     std::uint64_t bytes_max = 0;

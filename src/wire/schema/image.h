@@ -25,7 +25,7 @@ struct ImageDeadline {
     machine::ClusterTime deadline{};
 };
 struct ImageOutcome {
-    ForwardedOutcome kept;  // Its id is the sequence.
+    ForwardedOutcome kept;  // The sequence number is in its `id`.
 };
 struct ImageAuth {
     AuthState state;

@@ -18,8 +18,8 @@ void head_fields(auto& io, Of<PeerHeader> auto& header, auto& version, auto& kin
     io("kind", kind);
 }
 
-// These follow the fields of every kind, and are found by their position. So no kind can get another field
-// here: it must follow them, as a greeting's held_level does (peer_frames.cc).
+// The log's fields follow those of every kind, and are found by their position. So no kind can get another
+// field here: it must follow them, as a greeting's held_level does (peer_frames.cc).
 void fields(auto& io, Of<LogIdentity> auto& log) {
     io("founding_id", log.founding.id);
     io("founding_index", log.founding.index);
