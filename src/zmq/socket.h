@@ -102,7 +102,8 @@ class Socket {
     [[nodiscard]] int source() const;  // Returns the descriptor that the last part came through, or -1.
     [[nodiscard]] std::string_view user_id() const;  // The ZAP handler assigns it. May be empty.
 
-    // These drop the bytes and return false if the queue is full, or the recipient is not connected.
+    // The send functions drop the bytes and return false if the queue is full, or the recipient is not
+    // connected.
     [[nodiscard]] bool send_copy(std::string_view bytes, bool more = false);
     [[nodiscard]] bool send(std::string bytes, const std::shared_ptr<Unsent>& unsent = {});
     // As send(), but a small message counts as `unsent` too, with 1 KiB at least.
