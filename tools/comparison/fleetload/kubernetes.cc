@@ -244,7 +244,7 @@ class ApiServers {
     std::size_t turn_ = 0;
     std::int64_t awaited_calls_ = 0;
     std::int64_t idle_delivered_ = 0;
-    pb::WatchReply watch_reply_;  // It keeps its buffers.
+    pb::WatchReply watch_reply_;  // Reused, so that it keeps its buffers.
     std::string failure_;
     std::mt19937_64 random_{std::random_device{}()};
 };
