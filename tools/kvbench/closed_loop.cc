@@ -53,7 +53,7 @@ class ClosedLoop final : public Worker, Connection::Listener {
     std::atomic<bool> stopping_{false};
     std::promise<void> drained_;
     Meter meter_;
-    Connection connection_;  // It is declared last, because its callbacks use the other members.
+    Connection connection_;  // Declared last, because its callbacks use the other members.
 };
 
 }  // namespace

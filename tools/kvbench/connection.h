@@ -54,12 +54,12 @@ class Connection {
     Share share_;
     Listener& listener_;
     Random random_;
-    std::size_t next_value_ = 0;  // its offset in the noise
+    std::size_t next_value_ = 0;  // offset in the noise
     Key key_;
     std::string stamped_;
     PutOptions write_options_;
     GetOptions read_options_;
-    std::unique_ptr<Client> client_;  // It is declared last, because its callbacks use the other members.
+    std::unique_ptr<Client> client_;  // Declared last, because its callbacks use the other members.
 };
 
 }  // namespace kvbus::bench

@@ -16,7 +16,7 @@ namespace {
 constexpr std::chrono::seconds recovery_timeout{30};
 constexpr std::chrono::milliseconds election_poll{1}, idle_poll{10};
 
-std::atomic<bool> interrupted{false};  // It is global for the signal handler.
+std::atomic<bool> interrupted{false};  // Global for the signal handler.
 
 struct Leader {
     std::size_t node = 0;

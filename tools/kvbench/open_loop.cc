@@ -95,7 +95,7 @@ class OpenLoop final : public Worker, Connection::Listener {
     std::size_t slots_wanted_ = 1;  // the sending thread is woken when so many are free
     Instant stopped_ = never;
     Meter meter_;
-    Connection connection_;  // It is declared last, because its callbacks use the other members.
+    Connection connection_;  // Declared last, because its callbacks use the other members.
 };
 
 }  // namespace
