@@ -17,7 +17,7 @@ struct FolderEntry {
     std::string name;  // the whole key, or the whole prefix of a folder
     bool is_folder = false;
     std::uint64_t keys = 1;   // in a folder
-    Revision mod_revision{};  // these three of a key
+    Revision mod_revision{};  // of a key, like the next two
     LeaseId lease{};
     std::chrono::milliseconds ttl{};  // what is left; 0: none, or unknown
 };

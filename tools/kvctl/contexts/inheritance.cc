@@ -12,7 +12,8 @@ namespace {
 
 constexpr const char* token_variable = "KVBUS_TOKEN";
 
-// This variable holds the value that the parent has given to `name`, a line feed, and the value from before.
+// Names the variable with the value that the parent has given to `name`, a line feed, and the value from
+// before.
 std::string record_of(const std::string& name) {
     return "KVBUS_INHERITED_" + name;
 }

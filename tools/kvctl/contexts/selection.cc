@@ -60,7 +60,7 @@ bool is_true_in_go(const std::string& text) {
     return text == "1" || text == "t" || text == "T" || text == "true" || text == "True" || text == "TRUE";
 }
 
-// These switches are on by default. A misspelt value counts as the safer one.
+// For switches that are on by default. A misspelt value counts as the safer one.
 bool is_switched_off(const std::string& variable) {
     const std::string value = etcdctl_variable(variable);
     return !value.empty() && !is_true_in_go(value);

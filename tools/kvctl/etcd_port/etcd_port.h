@@ -25,7 +25,7 @@ class EtcdPort {
     [[nodiscard]] Result<std::string> log_in(const std::vector<std::string>& urls, const std::string& user,
                                              const std::string& password, Duration timeout);
 
-    // These take a token of log_in(), which stands for its successors too. A login is renewed until its
+    // `first` is a token of log_in(), which stands for its successors too. A login is renewed until its
     // password is refused.
     [[nodiscard]] std::string current_token(const std::string& first);
     [[nodiscard]] Result<void> renew_token(const std::string& first, const std::string& url,

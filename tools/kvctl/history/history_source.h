@@ -27,7 +27,7 @@ struct HistoryGap {
     bool is_withheld = false;      // The members have them, but not for this user.
 
     [[nodiscard]] std::string text() const;
-    [[nodiscard]] Error error() const;  // Its code is compacted.
+    [[nodiscard]] Error error() const;  // Has the code `compacted`.
 };
 // Returns an error to end the read, or false to end it without one.
 using OnGap = std::function<Result<bool>(const HistoryGap&)>;
@@ -62,7 +62,7 @@ class HistorySource {
     // The wanted state of this key is known, although some of its changes may be unrecorded.
     void note_proven(const std::string& key) { proven_keys_.insert(key); }
 
-    // It is called with the number of revisions that were read, and their total.
+    // Called with the number of revisions that were read, and their total.
     std::function<void(std::uint64_t, std::uint64_t)> progress = [](auto...) {};
 
   private:
@@ -77,7 +77,7 @@ class HistorySource {
     bool knows_members_ = false;
     ClusterId cluster_;
     std::vector<std::string> endpoints_;       // The member that has answered last is first.
-    std::vector<std::string> silent_members_;  // These are not asked again.
+    std::vector<std::string> silent_members_;  // Members that are not asked again.
     std::vector<Member> members_without_endpoint_;
     std::set<std::string> unrecorded_prefixes_;
     std::set<machine::ErasedKeys> erased_;

@@ -136,7 +136,7 @@ class OldPages {
 
     HistorySource& source_;
     const GetOptions options_;
-    client::Pager pager_;  // It reads the wanted revision, or the present one once that is compacted.
+    client::Pager pager_;  // Reads the wanted revision, or the present one once that is compacted.
     bool is_from_disk_ = false, is_done_ = false;
     std::map<std::string, KeyValue> replaced_;
 };

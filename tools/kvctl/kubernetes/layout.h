@@ -42,7 +42,7 @@ struct ObjectPath {
 // Whether the key is that of the Namespace, or of an object in it.
 [[nodiscard]] bool is_part_of_namespace(std::string_view root, std::string_view key, std::string_view space);
 
-// These take the versions of one object's key, the oldest first.
+// `versions` are those of one object's key, the oldest first.
 // Returns the last revision that is part of a deletion, or none.
 [[nodiscard]] Revision last_deletion(std::span<const WatchEvent> versions);
 // Returns the first such revision after `after`, or none.

@@ -20,7 +20,7 @@ using values::Node;
 using FieldPath = std::initializer_list<std::string_view>;
 
 [[nodiscard]] const Node* find(const Node& node, FieldPath path);
-// These return an empty result if the field is missing.
+// The next three return an empty result if the field is missing.
 [[nodiscard]] std::string text_at(const Node& node, FieldPath path);  // Also of a number.
 [[nodiscard]] std::int64_t number_at(const Node& node, FieldPath path);
 [[nodiscard]] const std::vector<Node>& items_at(const Node& node, FieldPath path);
@@ -43,7 +43,7 @@ struct Object {
     [[nodiscard]] const std::vector<Node>& owner_references() const {
         return items_at(root, {"metadata", "ownerReferences"});
     }
-    // Those of the references, and for a token that of its ServiceAccount, with which it is deleted too.
+    // The uids of the references, and for a token that of its ServiceAccount, with which it is deleted too.
     [[nodiscard]] std::vector<std::string> owner_uids() const;
     [[nodiscard]] bool has_controller() const;
     // Takes results of type().

@@ -192,7 +192,7 @@ class Judge {
     [[nodiscard]] Verdict update() const {
         if (present_->is_terminating() && !wanted_->is_terminating()) {
             if (present_->type() != "Namespace") return recreation();
-            // Its contents have to come back with it.
+            // The namespace's contents have to come back with it.
             return Omit{Omission::unsafe, "it is terminating. Restore it with --namespace"};
         }
         if (declare_the_same(*mistake_, *wanted_) || declare_the_same(*present_, *wanted_))

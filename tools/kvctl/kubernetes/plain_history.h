@@ -8,7 +8,7 @@
 
 namespace kvbus::kvctl::kubernetes {
 
-// It searches from the oldest revision on, for a few seconds at most. A caller that may not read the keys
+// Searches from the oldest revision on, for a few seconds at most. A caller that may not read the keys
 // gets no finding.
 [[nodiscard]] std::vector<Finding> find_plain_history(const Globals& globals, Client& client);
 

@@ -101,7 +101,7 @@ constexpr std::string_view kinds_with_status[] = {"APIService",
                                                   "ValidatingAdmissionPolicy",
                                                   "VolumeAttachment"};
 
-// These have a field 3 that is no status.
+// Kinds whose field 3 is no status.
 constexpr std::string_view kinds_without_status[] = {
     "CSIStorageCapacity", "ClusterRole",    "ClusterRoleBinding", "ControllerRevision",
     "EndpointSlice",      "Event",          "PriorityClass",      "RoleBinding",

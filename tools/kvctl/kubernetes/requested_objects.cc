@@ -174,7 +174,7 @@ class Selector {
     const States states_;
     ChangeReader reader_;
     RevertPlan& plan_;
-    std::vector<Action> own_;  // Those that the request undoes, wholly or in part.
+    std::vector<Action> own_;  // Actions that the request undoes, wholly or in part.
     std::vector<Action> neighbours_;
 };
 

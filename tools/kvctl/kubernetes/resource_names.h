@@ -22,7 +22,7 @@ class ResourceName {
   private:
     std::string word_;                            // In lower case, without the group.
     std::string group_;                           // Empty if none was typed. It may begin with a version.
-    std::set<std::string, std::less<>> folders_;  // Those that the word is known to stand for.
+    std::set<std::string, std::less<>> folders_;  // Folders that the word is known to stand for.
 };
 
 // "NetworkPolicies" for "NetworkPolicy".

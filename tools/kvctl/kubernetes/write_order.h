@@ -21,13 +21,13 @@ struct PlannedObject {
         container,        // A Namespace or a CustomResourceDefinition.
         data,
         other,
-        opaque,  // Its owners are unknown.
+        opaque,  // An undecoded object, whose owners are unknown.
         deleted,
     };
 
     Change change;
     Stage stage = Stage::other;
-    bool is_recreated = false;    // It is missing or terminating now.
+    bool is_recreated = false;    // Whether the object is missing or terminating now.
     bool is_replaceable = false;  // The controller of its owner creates another one in its place.
     std::string uid{};
     std::vector<std::string> owners{};

@@ -9,7 +9,7 @@
 
 namespace kvbus::kvctl {
 
-// It describes the text up to its first syntax error. Comments are skipped.
+// The shape of a JSON text up to its first syntax error. Comments are skipped.
 struct JsonOutline {
     std::size_t depth = 0;                  // 1 for an object or array that contains neither
     std::optional<std::string> repeated{};  // a name that one object has twice

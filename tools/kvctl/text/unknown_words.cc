@@ -30,7 +30,7 @@ constexpr WordAdvice etcdctl_words[] = {
     {" --wal-dir ", "the log is in --data-dir"},
 };
 
-// These are the words of other tools. An entry applies only if the first word of its suggestion is known.
+// The words of other tools. An entry applies only if the first word of its suggestion is known.
 constexpr WordAdvice synonyms[] = {
     {" list scan ", "get --prefix --keys-only"},
     {" ls ", "list"},

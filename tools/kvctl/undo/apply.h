@@ -7,7 +7,7 @@
 
 namespace kvbus::kvctl {
 
-// It assumes the servers' default limits.
+// Assumes the servers' default limits.
 [[nodiscard]] bool fits_one_transaction(const RevertPlan& plan);
 
 // Takes as many transactions as it needs, and reports the number of changes that are written after each.

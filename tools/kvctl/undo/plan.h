@@ -35,7 +35,7 @@ enum class Omission : std::uint8_t {
 
 struct Inclusions {
     bool live = false;     // also covers the released keys, and Kubernetes' bookkeeping
-    bool expired = false;  // they become permanent
+    bool expired = false;  // such keys become permanent
     bool raw = false;      // Kubernetes objects get their old bytes, also managed and unsafe ones
     bool retired_keys = false;
 };
@@ -45,7 +45,7 @@ struct NearbyAction {
     // The closest first.
     enum class Relation : std::uint8_t {
         same_action,  // The plan undoes a part of it, and the text names the rest.
-        // It has emptied a namespace that the plan restores, or may be the rest of the command.
+        // The action has emptied a namespace that the plan restores, or may be the rest of the command.
         probably_same_mistake,
         same_time,
     };
@@ -72,8 +72,8 @@ struct RevertPlan {
     // Kubernetes objects, which are written after those, each in a revision of its own
     // (kubernetes/write_order.h).
     std::vector<Change> objects{};
-    std::set<std::string> written_before_owners{};      // These get their owner references in a second write.
-    std::string root{};                                 // The API server's prefix for those.
+    std::set<std::string> written_before_owners{};  // Keys whose owner references follow in a second write.
+    std::string root{};                             // The API server's prefix for those.
     std::map<Omission, std::vector<Change>> omitted{};  // no list is empty
     std::map<std::string, std::string> reasons{};       // Details for some omitted keys.
     std::vector<std::string> warnings{};

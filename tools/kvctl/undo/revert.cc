@@ -132,7 +132,8 @@ struct Planner {
         if (!selection) return selection.error();
         plan.target = selection->target;
         for (Candidate& candidate : selection->candidates) {
-            // These records are from the history itself, so they hold even if other changes are unrecorded.
+            // The candidates' records are from the history itself, so they hold even if other changes are
+            // unrecorded.
             if (request.changed_namespace.empty())
                 objects.push_back(std::move(candidate));
             else if (!is_same_state(candidate.change.before, candidate.change.after))

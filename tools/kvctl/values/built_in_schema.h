@@ -5,7 +5,7 @@
 
 namespace kvbus::kvctl::values {
 
-// It has the metadata of every kind, and of workloads the fields that people change most often.
+// Describes the metadata of every kind, and of workloads the fields that people change most often.
 [[nodiscard]] Schema built_in_schema();
 // The name of a kind's message in that schema.
 [[nodiscard]] std::string built_in_message_of(const std::string& api_version, const std::string& kind);

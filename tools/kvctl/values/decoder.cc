@@ -65,7 +65,7 @@ void hide_secret(Node& object) {
         if (member.name == "metadata") {
             for (Node& each : member.children) {
                 if (each.name == "annotations") std::ranges::for_each(each.children, hide);
-                if (each.name == "12") hide(each);  // These are damaged annotations.
+                if (each.name == "12") hide(each);  // Field 12: annotations that are damaged.
             }
         } else if (member.name == "data" && member.type == Node::Type::object) {
             std::ranges::for_each(member.children, hide);

@@ -220,7 +220,7 @@ class Comparison {
 
 Difference difference(const Decoded& before, const Decoded& after, std::size_t parts_max) {
     Difference found = Comparison(parts_max).of(before, after);
-    // This annotation repeats the other changes as one long, escaped line.
+    // kubectl's annotation repeats the other changes as one long, escaped line.
     const auto applied = std::ranges::find_if(found.parts, [](const Difference::Part& part) {
         return part.place.find("kubectl.kubernetes.io/last-applied-configuration") != std::string::npos;
     });

@@ -114,7 +114,7 @@ class MessageReader {
             if (auto json = tree_of_json(bolt::fields_in(field.bytes)->bytes[1], depth, nodes_left_))
                 return json;
         std::optional<Node> object = message(type, field.bytes, depth);
-        // This message only wraps a list, because a map cannot have lists as values.
+        // ExtraValue only wraps a list, because a map cannot have lists as values.
         if (object && type.ends_with(".ExtraValue") && object->children.size() == 1) {
             object->children.front().name.clear();
             return std::move(object->children.front());

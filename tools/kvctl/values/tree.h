@@ -31,7 +31,7 @@ struct Node {
 [[nodiscard]] std::optional<Node> tree_of_json(std::string_view text, std::size_t depth,
                                                std::size_t& nodes_left);
 
-// These escape control characters, so the results are safe for a terminal.
+// Each text has its control characters escaped, so it is safe for a terminal.
 [[nodiscard]] std::string json_of(const Node& node);
 [[nodiscard]] std::string yaml_of(const Node& node);
 [[nodiscard]] std::string leaf_text(const Node& leaf);  // of a node without children, in one line

@@ -22,7 +22,7 @@ void add_schemas_flag(CLI::App& app, std::string& path);
 // Fails if --schemas is given and cannot be read.
 [[nodiscard]] Result<Decoder> decoder_for(const std::string& schemas);
 
-// It warns once about each reason for which values are not fully decoded.
+// Prints decoded values, and warns once about each reason for which they are not fully decoded.
 class ValuePrinter {
   public:
     // Fails if the flags do not fit the output format. `has_json` says whether the command can print decoded

@@ -25,7 +25,7 @@ bool is_within(std::optional<Moment> earlier, std::optional<Moment> later, Momen
 // An action that may still get changes.
 struct Draft {
     enum class State : std::uint8_t {
-        open,          // It takes changes that follow closely, and resemble its own.
+        open,          // Takes changes that follow closely, and resemble its own.
         helm_pending,  // Helm's record says that the operation is in progress.
         helm_ended,    // Helm may still delete old records.
         closed,        // One of its objects was changed again, which only another command does.
@@ -33,7 +33,7 @@ struct Draft {
 
     Action action{};
     State state = State::open;
-    std::string pending_record{};  // Its key, in the state helm_pending.
+    std::string pending_record{};  // Key of Helm's record, in the state helm_pending.
     std::optional<Moment> last_time{};
     std::string manager{};  // Of the first change that is decoded.
     bool has_decoded = false;
@@ -177,7 +177,7 @@ class Grouper {
     struct Burst {
         std::optional<Moment> last_time{};
         Draft* draft = nullptr;                 // Of the last deletion that is certainly a user's.
-        std::vector<ObjectChange> unclaimed{};  // Those of managed objects, until there is a draft.
+        std::vector<ObjectChange> unclaimed{};  // Deletions of managed objects, until there is a draft.
     };
 
     Burst& burst_of(const ObjectChange& deletion) {
@@ -334,7 +334,7 @@ class Grouper {
     }
 
     std::deque<Draft> drafts_;                   // The pointers below stay valid.
-    std::vector<Draft*> recent_;                 // Those that the next change may join, the oldest first.
+    std::vector<Draft*> recent_;                 // Drafts that the next change may join, the oldest first.
     Draft* last_ = nullptr;                      // The one that got the last change.
     std::map<std::string, Deletion> deletions_;  // By uid, and by container_id().
     std::map<std::string, Burst> bursts_;        // The latest one of each namespace.

@@ -35,7 +35,7 @@ struct ActionPage {
     // The newest first. An action that matches only by its consequences may be on two pages.
     std::vector<Action> actions{};
     Revision next{};  // The `last` of the following page; none: this is the last one.
-    // It ends the page. Its first revision is 2 if the history begins after it.
+    // A gap that ends the page. Its first revision is 2 if the history begins after it.
     std::optional<HistoryGap> gap{};
 };
 
