@@ -42,7 +42,7 @@ class LiveCluster {
     recording::Recording recording_;
     std::size_t node_count_;
 
-    std::jthread thread_;  // It is declared last, because it uses the other members.
+    std::jthread thread_;  // Declared last, because it uses the other members.
 };
 
 }  // namespace kvbus::lab
