@@ -66,7 +66,7 @@ struct Gateway final : client::Driven {
     Quota::Charge json_calls{shared.json_calls};      // this thread's part, as of the last update_credit()
     Quota::Charge queued_calls{shared.queued_calls};  // the same, as of the last tick
     std::size_t recent_refusals = 0;                  // since the last tick
-    std::uint64_t holds = 0;    // Number of the latest RevisionPin (ranges/revision_hold.h).
+    std::uint64_t pins = 0;     // Number of the latest RevisionPin (ranges/revision_pin.h).
     Instant iteration_began{};  // A flood of refusals should not read the clock.
     CallBatcher batcher;
     bool awaits_node = false;       // Calls wait only until the node has read the earlier ones.

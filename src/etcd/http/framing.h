@@ -26,7 +26,7 @@ class MessageReader {
     [[nodiscard]] std::optional<std::string_view> front() const;
     // No further message follows an error.
     [[nodiscard]] const std::optional<Status>& error() const { return error_; }
-    [[nodiscard]] std::size_t held_bytes() const { return bytes_.size(); }
+    [[nodiscard]] std::size_t buffered_bytes() const { return bytes_.size(); }
 
     // An upper bound on the size of the first message, or its size so far if that is at most `small_bytes`.
     // Only gRPC tells the size beforehand.

@@ -74,15 +74,15 @@ machine::OwnedSpan span_of(const std::vector<ReplyPlan::List>& lists) {
     return all;
 }
 
-// The hold begins before the write, which may compact the very records that it replaces. `unwrap` may make a
+// The pin begins before the write, which may compact the very records that it replaces. `unwrap` may make a
 // part of the transaction's reply the whole.
 void run_in_pages(Call& call, const std::shared_ptr<const Txn>& txn, void (*unwrap)(ReplyPlan&) = nullptr) {
     const auto bare = std::make_shared<Txn>(*txn);
     const Revision oldest = drop_records(*bare);
-    const RevisionHold hold(call, {open_end(), open_end()}, oldest);
-    auto answer = [&call, txn, unwrap, oldest, hold = hold](Result<TxnResult>& done) mutable {
+    const RevisionPin pin(call, {open_end(), open_end()}, oldest);
+    auto answer = [&call, txn, unwrap, oldest, pin = pin](Result<TxnResult>& done) mutable {
         if (!done) {
-            hold.end();
+            pin.end();
             return call.fail(done.error());
         }
         call.caller().note_token_accepted();
@@ -92,12 +92,12 @@ void run_in_pages(Call& call, const std::shared_ptr<const Txn>& txn, void (*unwr
         ReplyPlan plan{
             reply, reply->mutable_header(), {}, view.before == view.after ? Revision{} : view.after};
         plan_lists(*txn, *reply, view, plan.lists);
-        hold.narrow(std::min(oldest, view.before), view.after);
-        if (!plan.lists.empty()) hold.narrow(span_of(plan.lists));
+        pin.narrow(std::min(oldest, view.before), view.after);
+        if (!plan.lists.empty()) pin.narrow(span_of(plan.lists));
         if (unwrap != nullptr) unwrap(plan);
-        answer_in_pages(call, std::move(plan), hold);
+        answer_in_pages(call, std::move(plan), pin);
     };
-    hold.begin([&call, bare, answer] { call.client().txn_async(*bare, call.on_result(answer)); });
+    pin.begin([&call, bare, answer] { call.client().txn_async(*bare, call.on_result(answer)); });
 }
 
 void unwrap_delete(ReplyPlan& plan) {
@@ -109,17 +109,17 @@ void unwrap_delete(ReplyPlan& plan) {
 
 // A delete whose reply could never be sent deletes nothing.
 struct DeleteCheck {
-    RevisionHold hold;
+    RevisionPin pin;
     RecordList records;
     std::shared_ptr<const Txn> remove;
 };
 
 void delete_if_small_enough(Call& call, const std::shared_ptr<DeleteCheck>& check) {
-    check->records.measure_page(check->hold, page_bytes_max,
+    check->records.measure_page(check->pin, page_bytes_max,
                                 [&call, check](const std::optional<Status>& failure) {
                                     if (!failure && !check->records.is_measured())
                                         return delete_if_small_enough(call, check);
-                                    check->hold.end();
+                                    check->pin.end();
                                     if (failure) return call.finish(*failure);
                                     run_in_pages(call, check->remove, unwrap_delete);
                                 });
@@ -135,7 +135,7 @@ void range_in_pages(Call& call, const std::string& key, const GetOptions& option
         answer_in_pages(
             call,
             {reply, reply->mutable_header(), {{reply.get(), pb::RangeReply::kKvsFieldNumber, selection}}},
-            RevisionHold(call, {key, options.range_end}, options.revision));
+            RevisionPin(call, {key, options.range_end}, options.revision));
     });
 }
 

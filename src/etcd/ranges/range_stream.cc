@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "etcd/ranges/revision_hold.h"
+#include "etcd/ranges/revision_pin.h"
 #include "etcd/replies/pacer.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
@@ -21,23 +21,23 @@ class RangeStream final : public Handler {
     RangeStream(Call& call, const std::string& key, const GetOptions& options)
         : call_(call),
           pages_({key, options, {.revision_min = call.gateway().shared.highest_revision_sent()}}, false),
-          hold_(call, {key, options.range_end}, options.revision),
+          pin_(call, {key, options.range_end}, options.revision),
           pacer_(call),
           limit_(options.limit),
           revision_(options.revision) {}
 
     void drained() override {
         const std::size_t bytes = pacer_.begin_page(record_bytes_);
-        if (bytes != 0) hold_.read(pages_.request(), bytes, [this](Result<GetResult>& page) { take(page); });
+        if (bytes != 0) pin_.read(pages_.request(), bytes, [this](Result<GetResult>& page) { take(page); });
     }
 
     void tick(Instant now) override {
         if (pacer_.is_stalled(now) && !pacer_.awaits_client()) return end(errors::timed_out);
-        if (pacer_.take_renewal(now)) hold_.renew();
+        if (pacer_.take_renewal(now)) pin_.renew();
         drained();
     }
 
-    void abandoned() override { hold_.end(); }
+    void abandoned() override { pin_.end(); }
     [[nodiscard]] bool delay_stop() override { return true; }
 
   private:
@@ -48,8 +48,8 @@ class RangeStream final : public Handler {
         if (!pacer_.end_page(record_bytes_) || !pages_.accept(page)) return drained();
         if (!page) return end(status_of(page.error()));
         if (!revision_) revision_ = page->header.revision;
-        hold_.narrow(revision_, revision_);
-        if (!page->kvs.empty()) hold_.skip_to(page->kvs.back().key);
+        pin_.narrow(revision_, revision_);
+        if (!page->kvs.empty()) pin_.skip_to(page->kvs.back().key);
         // The connection's other reads need not wait for this stream's reader.
         call_.note_kept_size(0);
         pacer_.note_output();
@@ -80,13 +80,13 @@ class RangeStream final : public Handler {
     }
 
     void end(const Status& status) {
-        hold_.end();
+        pin_.end();
         call_.finish(status);
     }
 
     Call& call_;
     KeyOrderPages pages_;
-    RevisionHold hold_;
+    RevisionPin pin_;
     Pacer pacer_;
     std::uint64_t limit_;
     Revision revision_;

@@ -36,25 +36,24 @@ KeyOrderPages RecordList::first_pass() const {
     return {all, !needs_values};
 }
 
-void RecordList::measure_page(RevisionHold& hold, std::size_t bytes, OnMeasured done) {
+void RecordList::measure_page(RevisionPin& pin, std::size_t bytes, OnMeasured done) {
     if (!pass_) pass_ = first_pass();
     const PageRequest request = pass_->request();
-    hold.read(request, bytes,
-              [this, &hold, at = request.options.revision, done = std::move(done)](auto& page) {
-                  if (!pass_->accept(page)) return done(std::nullopt);
-                  if (!page) return done(status_of(page.error()));
-                  const Revision read_at = at ? at : page->header.revision;
-                  if (!selection_.view.before) {
-                      selection_.view.before = read_at;
-                      summary_ = pass_->summary();
-                      hold.narrow(read_at, read_at);
-                  }
-                  const std::optional<Status> failure = add(page->kvs, read_at);
-                  if (!is_sorted()) summary_.more = pass_->summary().more;
-                  is_measured_ = pass_->is_done();
-                  if (is_measured_) pass_.reset();
-                  done(failure);
-              });
+    pin.read(request, bytes, [this, &pin, at = request.options.revision, done = std::move(done)](auto& page) {
+        if (!pass_->accept(page)) return done(std::nullopt);
+        if (!page) return done(status_of(page.error()));
+        const Revision read_at = at ? at : page->header.revision;
+        if (!selection_.view.before) {
+            selection_.view.before = read_at;
+            summary_ = pass_->summary();
+            pin.narrow(read_at, read_at);
+        }
+        const std::optional<Status> failure = add(page->kvs, read_at);
+        if (!is_sorted()) summary_.more = pass_->summary().more;
+        is_measured_ = pass_->is_done();
+        if (is_measured_) pass_.reset();
+        done(failure);
+    });
 }
 
 std::optional<Status> RecordList::add(std::vector<KeyValue>& records, Revision read_at) {
@@ -85,11 +84,11 @@ RecordList::Sorted RecordList::take(std::set<Sorted, InOrder>::iterator entry) {
 
 // --- the second pass ---------------------------------------------------------------------------------------
 
-void RecordList::read_page(const RevisionHold& hold, std::size_t bytes, OnPage done) {
-    if (is_sorted()) return read_sorted(hold, bytes, std::move(done));
+void RecordList::read_page(const RevisionPin& pin, std::size_t bytes, OnPage done) {
+    if (is_sorted()) return read_sorted(pin, bytes, std::move(done));
     if (!pass_) pass_.emplace(selection_, false);
     if (pass_->is_done()) return done(records_changed);
-    hold.read(pass_->request(), bytes, [this, done = std::move(done)](Result<GetResult>& page) {
+    pin.read(pass_->request(), bytes, [this, done = std::move(done)](Result<GetResult>& page) {
         if (!pass_->accept(page)) return done({});
         if (!page) return done(status_of(page.error()));
         done(count_as_read(std::move(page->kvs)));
@@ -97,7 +96,7 @@ void RecordList::read_page(const RevisionHold& hold, std::size_t bytes, OnPage d
 }
 
 // Records that need no value are read again too, so that every page waits for its turn in the event loop.
-void RecordList::read_sorted(const RevisionHold& hold, std::size_t bytes, OnPage done) {
+void RecordList::read_sorted(const RevisionPin& pin, std::size_t bytes, OnPage done) {
     struct Page {
         OnPage done;
         std::vector<KeyValue> records{};
@@ -110,12 +109,12 @@ void RecordList::read_sorted(const RevisionHold& hold, std::size_t bytes, OnPage
         page->records.emplace_back();
         const GetOptions options{
             .serializable = true, .keys_only = selection_.options.keys_only, .revision = next.read_at};
-        hold.read({std::move(next.record.key), options, false, true}, 0,
-                  [this, page, at = page->awaited++](Result<GetResult>& found) {
-                      if (!found) return page->done(status_of(found.error()));
-                      if (!found->kvs.empty()) page->records[at] = std::move(found->kvs.front());
-                      if (--page->awaited == 0) page->done(count_as_read(std::move(page->records)));
-                  });
+        pin.read({std::move(next.record.key), options, false, true}, 0,
+                 [this, page, at = page->awaited++](Result<GetResult>& found) {
+                     if (!found) return page->done(status_of(found.error()));
+                     if (!found->kvs.empty()) page->records[at] = std::move(found->kvs.front());
+                     if (--page->awaited == 0) page->done(count_as_read(std::move(page->records)));
+                 });
     }
 }
 

@@ -13,7 +13,7 @@
 
 #include "etcd/limits/quota.h"
 #include "etcd/ranges/key_order_pages.h"
-#include "etcd/ranges/revision_hold.h"
+#include "etcd/ranges/revision_pin.h"
 #include "machine/range_order.h"
 
 namespace kvbus::etcd {
@@ -26,8 +26,8 @@ class RecordList {
     RecordList(Selection selection, Quota& sort_memory);
 
     // One page at a time, of about `bytes`. A page may be empty.
-    void measure_page(RevisionHold& hold, std::size_t bytes, OnMeasured done);
-    void read_page(const RevisionHold& hold, std::size_t bytes, OnPage done);
+    void measure_page(RevisionPin& pin, std::size_t bytes, OnMeasured done);
+    void read_page(const RevisionPin& pin, std::size_t bytes, OnPage done);
 
     [[nodiscard]] bool is_measured() const { return is_measured_; }
     [[nodiscard]] bool is_read() const { return size_ == 0; }
@@ -54,7 +54,7 @@ class RecordList {
     [[nodiscard]] KeyOrderPages first_pass() const;
     [[nodiscard]] std::optional<Status> add(std::vector<KeyValue>& records, Revision read_at);
     [[nodiscard]] Sorted take(std::set<Sorted, InOrder>::iterator entry);
-    void read_sorted(const RevisionHold& hold, std::size_t bytes, OnPage done);
+    void read_sorted(const RevisionPin& pin, std::size_t bytes, OnPage done);
     [[nodiscard]] OrStatus<std::vector<KeyValue>> count_as_read(std::vector<KeyValue> records);
 
     Selection selection_;

@@ -61,7 +61,7 @@ class Pacer {
 
     // Call these at each tick.
     [[nodiscard]] bool is_stalled(Instant now) { return stall_.has_expired(now); }
-    // A client that has stalled loses its hold, but not its reply: the revision may still be there.
+    // A client that has stalled loses its pin, but not its reply: the revision may still be there.
     [[nodiscard]] bool take_renewal(Instant now) {
         if (is_stalled(now) || now < renewal_) return false;
         renewal_ = now + hold_renewal_interval;

@@ -20,8 +20,8 @@ Status applied_without_reply(Revision revision, const Status& why) {
 
 class PagedReply final : public Handler {
   public:
-    PagedReply(Call& call, ReplyPlan plan, RevisionHold hold)
-        : call_(call), plan_(std::move(plan)), hold_(std::move(hold)), pacer_(call) {
+    PagedReply(Call& call, ReplyPlan plan, RevisionPin pin)
+        : call_(call), plan_(std::move(plan)), pin_(std::move(pin)), pacer_(call) {
         for (ReplyPlan::List& list : plan_.lists)
             lists_.emplace_back(std::move(list.selection), call.gateway().shared.sort_bytes);
     }
@@ -37,11 +37,11 @@ class PagedReply final : public Handler {
                                    std::ranges::any_of(lists_, &RecordList::is_sorted);
         if (pacer_.is_stalled(now) && (is_in_the_way || !pacer_.awaits_client()))
             return fail(errors::timed_out);
-        if (pacer_.take_renewal(now)) hold_.renew();
+        if (pacer_.take_renewal(now)) pin_.renew();
         drained();
     }
 
-    void abandoned() override { hold_.end(); }
+    void abandoned() override { pin_.end(); }
     [[nodiscard]] bool delay_stop() override { return true; }
 
   private:
@@ -51,7 +51,7 @@ class PagedReply final : public Handler {
         if (next_ == lists_.size()) return begin();
         const std::size_t bytes = pacer_.begin_page();
         if (bytes == 0) return;
-        lists_[next_].measure_page(hold_, bytes, [this](const std::optional<Status>& failure) {
+        lists_[next_].measure_page(pin_, bytes, [this](const std::optional<Status>& failure) {
             pacer_.end_page();
             if (failure) return fail(*failure);
             measure();
@@ -92,7 +92,7 @@ class PagedReply final : public Handler {
         RecordList& list = lists_[sent_];
         const std::size_t bytes = pacer_.begin_page(list.bytes() / list.size());
         if (bytes == 0) return;
-        list.read_page(hold_, bytes, [this](OrStatus<std::vector<KeyValue>> page) {
+        list.read_page(pin_, bytes, [this](OrStatus<std::vector<KeyValue>> page) {
             pacer_.end_page();
             if (const auto* failure = std::get_if<Status>(&page)) return fail(*failure);
             send_page(std::get<0>(page));
@@ -102,7 +102,7 @@ class PagedReply final : public Handler {
 
     void send_page(std::span<KeyValue> records) {
         if (records.empty()) return;
-        if (lists_.size() == 1 && !lists_.front().is_sorted()) hold_.skip_to(records.back().key);
+        if (lists_.size() == 1 && !lists_.front().is_sorted()) pin_.skip_to(records.back().key);
         const std::string text = encode_elements(records, gaps_[sent_].field, call_.is_grpc());
         const bool drops_comma = !std::exchange(is_within_list_, true) && !call_.is_grpc();
         send_text();
@@ -116,20 +116,20 @@ class PagedReply final : public Handler {
     }
 
     void complete() {
-        hold_.end();
+        pin_.end();
         send_text();
         call_.output().end_message();
         call_.finish({});
     }
 
     void fail(const Status& why) {
-        hold_.end();
+        pin_.end();
         call_.finish(plan_.applied_at ? applied_without_reply(plan_.applied_at, why) : why);
     }
 
     Call& call_;
     ReplyPlan plan_;
-    RevisionHold hold_;
+    RevisionPin pin_;
     Pacer pacer_;
     std::deque<RecordList> lists_;
     std::vector<Gap> gaps_;  // One for each list that is measured.
@@ -142,8 +142,8 @@ class PagedReply final : public Handler {
 
 }  // namespace
 
-void answer_in_pages(Call& call, ReplyPlan plan, const RevisionHold& hold) {
-    call.continue_with(std::make_unique<PagedReply>(call, std::move(plan), hold)).drained();
+void answer_in_pages(Call& call, ReplyPlan plan, const RevisionPin& pin) {
+    call.continue_with(std::make_unique<PagedReply>(call, std::move(plan), pin)).drained();
 }
 
 }  // namespace kvbus::etcd

@@ -1,7 +1,7 @@
 // Ends a call with a reply whose records are read twice: first for their sizes, since gRPC needs the length
 // before the content, and then page by page as the client reads. Owned by the loop thread.
 //
-// Invariant: the call ends with the whole reply, or with an error. Its hold ends with it.
+// Invariant: the call ends with the whole reply, or with an error. Its pin ends with it.
 #pragma once
 
 #include <memory>
@@ -9,7 +9,7 @@
 
 #include "etcd/etcd.pb.h"
 #include "etcd/ranges/key_order_pages.h"
-#include "etcd/ranges/revision_hold.h"
+#include "etcd/ranges/revision_pin.h"
 
 namespace kvbus::etcd {
 
@@ -26,6 +26,6 @@ struct ReplyPlan {
     Revision applied_at{};           // The call has written at this revision, if any.
 };
 
-void answer_in_pages(Call& call, ReplyPlan plan, const RevisionHold& hold);
+void answer_in_pages(Call& call, ReplyPlan plan, const RevisionPin& pin);
 
 }  // namespace kvbus::etcd

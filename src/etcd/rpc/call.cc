@@ -128,7 +128,7 @@ void Call::receive(std::string_view piece) {
 
 void Call::end_of_body() {
     if (body_ == BodyState::arriving) body_ = BodyState::complete;
-    const bool is_empty_json = !head_.is_grpc && !request_bytes_ && reader_.held_bytes() == 0;
+    const bool is_empty_json = !head_.is_grpc && !request_bytes_ && reader_.buffered_bytes() == 0;
     if (is_empty_json) return receive("{}");
     advance();
 }
@@ -192,15 +192,15 @@ void Call::dispatch(std::string_view bytes) {
 
 void Call::note_end_of_requests() {
     transition(body_, BodyState::complete, BodyState::consumed);
-    if (method_.has_request_stream && reader_.held_bytes() == 0) return handler_->end_of_requests();
+    if (method_.has_request_stream && reader_.buffered_bytes() == 0) return handler_->end_of_requests();
     finish({head_.is_grpc ? GrpcCode::internal : GrpcCode::invalid_argument,
             "the request ends before its message does"});
 }
 
 void Call::charge_buffer() {
-    if (!takes_requests() && reader_.held_bytes() > 0)
+    if (!takes_requests() && reader_.buffered_bytes() > 0)
         reader_ = MessageReader(head_.is_grpc, gateway_.options.request_bytes_max);
-    if (!ticket_.note_buffered(reader_.held_bytes())) refuse(Refusal::request_memory);
+    if (!ticket_.note_buffered(reader_.buffered_bytes())) refuse(Refusal::request_memory);
 }
 
 // A stream sends a node at most a key and a range end, both derived from its latest request.

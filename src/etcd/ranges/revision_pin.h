@@ -1,7 +1,8 @@
 // Reads the pages of one reply, and asks the node to keep their records through a compaction meanwhile
 // (machine/retention/held_ranges.h). Owned by the loop thread.
 //
-// Each request states the whole hold, so another node can take it over. A node of release 0.23 holds nothing.
+// The protocol calls a pin a *hold*. Each request states the whole of it, so another node can take it over. A
+// node of release 0.23 keeps nothing.
 #pragma once
 
 #include <functional>
@@ -14,12 +15,12 @@
 
 namespace kvbus::etcd {
 
-class RevisionHold {
+class RevisionPin {
   public:
-    // Holds all revisions from `first` on, or from the node's current one.
-    RevisionHold(Call& call, const machine::OwnedSpan& span, Revision first)
+    // Pins all revisions from `first` on, or from the node's current one.
+    RevisionPin(Call& call, const machine::OwnedSpan& span, Revision first)
         : call_(call),
-          paging_{.hold = ++call.gateway().holds,
+          paging_{.hold = ++call.gateway().pins,
                   .hold_key = span.key,
                   .hold_range_end = span.range_end,
                   .hold_first = first} {}
@@ -34,7 +35,7 @@ class RevisionHold {
     }
     void skip_to(const std::string& key) { paging_.hold_key = key; }
 
-    // `use` does not run if the call has ended. The hold must live until then.
+    // `use` does not run if the call has ended. The pin must live until then.
     void read(const PageRequest& page, std::size_t bytes, std::function<void(Result<GetResult>&)> use) const {
         wire::RangePaging paging = paging_;
         paging.bytes_max = bytes;
@@ -52,7 +53,7 @@ class RevisionHold {
                           call_.on_result(std::move(take)));
     }
 
-    // A hold that fails to begin shows later, and only if the revision is compacted.
+    // A pin that fails to begin shows later, and only if the revision is compacted.
     void begin(std::function<void()> then) const {
         notify(false, call_.on_result([then = std::move(then)](Result<GetResult>&) { then(); }));
     }
