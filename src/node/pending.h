@@ -24,7 +24,7 @@ struct Asker {
     wire::RequestType type = wire::RequestType::put;
     bool asks_once = false;     // forwarded, and no repeated frame asks for the same again
     bool is_anonymous = false;  // a gateway's client without a user; `by` is the gateway
-    std::uint32_t hold = 0;     // of a watch (reads/watch_holds.h); 0: none
+    std::uint32_t hold = 0;     // of a watch (reads/watch_keep_alive.h); 0: none
     CredentialId by{};          // none: it came through a port without keys
     Ticket ticket{};            // none: it was forwarded
     // A gateway's client, as its wire::Bearer describes it. A forwarded write has only the connection.
@@ -54,10 +54,10 @@ struct PendingWrite {
 };
 
 // A write that has not entered this node's log.
-struct HeldWrite {
+struct QueuedWrite {
     wire::OwnedCommand command;
     PendingWrite write;
-    Instant queued{};  // when it joined the queue of Writes
+    Instant since{};  // when it joined the queue of Writes
 };
 
 // Requests of one connection share a flow. All those that one member forwards count as one host's.

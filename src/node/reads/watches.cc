@@ -88,7 +88,7 @@ bool Watches::add(Asker asker, Instant deadline, const wire::WatchRequest& reque
                          .range_end = std::string(request.range_end),
                          .options = options_of(request),
                          .position = {request.from, request.offset}});
-    if (request.may_be_held) holds_.add(asker, request.from);
+    if (request.may_be_held) keep_alive_.add(asker, request.from);
     if (asker.hold != 0) deadline = never;
     arrivals_.back().askers.emplace(deadline, std::move(asker));
     if (request.resumes) awaited_.resumed(arrivals_.back().position);
@@ -98,8 +98,8 @@ bool Watches::add(Asker asker, Instant deadline, const wire::WatchRequest& reque
 
 // After a failover a client resumes from the cursors that it last received, so those must not be compacted.
 bool Watches::hold(Instant now, const Route& route, const machine::Machine& machine) {
-    if (holds_.is_stale(route, machine.compacted(), machine.revision())) holds_.end(route);
-    return holds_.renew(now, route);
+    if (keep_alive_.is_stale(route, machine.compacted(), machine.revision())) keep_alive_.end(route);
+    return keep_alive_.renew(now, route);
 }
 
 // --- while changes are applied -----------------------------------------------------------------------------
@@ -149,7 +149,7 @@ void Watches::fall_behind(WatchGroups taken) {
 // --- at the end of an iteration ----------------------------------------------------------------------------
 
 void Watches::answer(Instant now, const machine::Machine& machine, Answers& answers) {
-    if (!holds_.empty() || groups_to_check_ > 0) expire_orphans(now);
+    if (!keep_alive_.empty() || groups_to_check_ > 0) expire_orphans(now);
     if (leader_loss_.is_due(now, answers.header().leader != NodeId{})) {
         while (!caught_up_.empty())
             outbox_.add(caught_up_.take_any(WatchPosition::after(machine.revision())));
@@ -163,11 +163,11 @@ void Watches::answer(Instant now, const machine::Machine& machine, Answers& answ
 void Watches::expire_orphans(Instant now) {
     if (now >= next_hold_check_) {
         next_hold_check_ = now + hold_check_interval;
-        holds_.end_expired(now);
-        groups_to_check_ = holds_.has_orphans() ? caught_up_.idle_groups() : 0;
+        keep_alive_.end_expired(now);
+        groups_to_check_ = keep_alive_.has_orphans() ? caught_up_.idle_groups() : 0;
     }
     const std::function<bool(const Asker&)> is_orphan = [this](const Asker& asker) {
-        return holds_.is_orphan(asker);
+        return keep_alive_.is_orphan(asker);
     };
     for (WatchBudget left = budget(); groups_to_check_ > 0 && !left.is_spent(); --groups_to_check_)
         left.spend(watch_cost::move * caught_up_.expire_held(is_orphan));
@@ -223,7 +223,7 @@ void Watches::forget(const WatchGroup& group, const Asker& asker) {
     --size_;
     bytes_ -= bytes;
     shares_.give_back(asker.by, bytes);
-    holds_.remove(asker);
+    keep_alive_.remove(asker);
 }
 
 void Watches::dispatch_arrivals(const machine::Machine& machine, Answers& answers) {
@@ -322,14 +322,15 @@ void Watches::refuse_all(const Error& error, Answers& answers) {
     }
     size_ = bytes_ = 0;
     shares_.clear();
-    holds_.clear();
+    keep_alive_.clear();
 }
 
 Instant Watches::deadline() const {
-    if (size_ == 0 && holds_.empty() && groups_to_check_ == 0) return never;
+    if (size_ == 0 && keep_alive_.empty() && groups_to_check_ == 0) return never;
     const bool has_work = !arrivals_.empty() || caught_up_.bytes() > 0 || !outbox_.groups.empty() ||
                           recent_.has_work() || distant_.has_work() || groups_to_check_ > 0;
-    return has_work ? at_once : std::min(caught_up_.deadline(), holds_.empty() ? never : next_hold_check_);
+    return has_work ? at_once
+                    : std::min(caught_up_.deadline(), keep_alive_.empty() ? never : next_hold_check_);
 }
 
 }  // namespace kvbus::node

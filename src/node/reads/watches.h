@@ -19,7 +19,7 @@
 #include "node/reads/awaited_watches.h"
 #include "node/reads/history_scan.h"
 #include "node/reads/watch_failover.h"
-#include "node/reads/watch_holds.h"
+#include "node/reads/watch_keep_alive.h"
 #include "node/reads/watch_set.h"
 #include "wire/client_frames.h"
 
@@ -40,9 +40,10 @@ class Watches {
     // The request must not be ahead of the state machine. Returns false if a limit is reached.
     [[nodiscard]] bool add(Asker asker, Instant deadline, const wire::WatchRequest& request);
 
-    // Begins or renews a hold (watch_holds.h). Returns false if the watches held so far will be answered.
+    // Begins or renews a hold (watch_keep_alive.h). Returns false if the watches held so far will be
+    // answered.
     [[nodiscard]] bool hold(Instant now, const Route& route, const machine::Machine& machine);
-    void end_hold(const Route& route) { holds_.end(route); }
+    void end_hold(const Route& route) { keep_alive_.end(route); }
 
     // `index` is the offset of the event within its revision.
     void on_change(const machine::Event& event, std::uint64_t index);
@@ -100,7 +101,7 @@ class Watches {
     FailoverWindow failover_window_;
     WatchPosition oldest_for_failover_;
     LeaderLoss leader_loss_;
-    WatchHolds holds_;
+    WatchKeepAlive keep_alive_;
     Instant next_hold_check_{};
     std::size_t groups_to_check_ = 0;  // The search for orphans has this many groups left.
     WatchPosition oldest_needed_ = WatchPosition::none();

@@ -29,8 +29,8 @@ constexpr Duration commit_reserve_max = std::chrono::milliseconds{1500};
 // Another member sends no more than its window, and etcd's API no more than its credit. Their backlog grows
 // in their own queues, where they judge it. What they have here looks too long only while the cluster is slow
 // for a moment, as during a catch-up, and refusing it would hit callers that wait for their replies.
-bool lacks_flow_control(const HeldWrite& held) {
-    return !held.write.asker.forwarded_by && !held.write.asker.route.is_of_api;
+bool lacks_flow_control(const QueuedWrite& queued) {
+    return !queued.write.asker.forwarded_by && !queued.write.asker.route.is_of_api;
 }
 
 std::uint64_t cost_max(const Config& config, const Answers& answers, std::uint64_t eighths) {
@@ -62,8 +62,8 @@ void Writes::admit(Instant now, const machine::Command& command, PendingWrite&& 
     queue_.push(flow, cost, {wire::OwnedCommand(command), std::move(write), now});
     if (queue_.cost() <= queue_max) return;
     // Each search for the excess visits all flows, so it frees space for several writes.
-    for (const HeldWrite& held : queue_.take_excess(queue_max - queue_max / 16)) {
-        answers_.shed(held.write, Refusal::node_memory,
+    for (const QueuedWrite& queued : queue_.take_excess(queue_max - queue_max / 16)) {
+        answers_.shed(queued.write, Refusal::node_memory,
                       "the member has no memory for more writes in flight; try again later");
     }
 }
@@ -83,13 +83,13 @@ WriteCredit Writes::credit(Instant now) const {
 
 void Writes::dispatch_queued(Instant now) {
     while (!queue_.empty() && may_dispatch(now)) {
-        HeldWrite held = queue_.pop();
-        overload_.note_wait(now - held.queued);
-        if (held.write.deadline <= (queue_.empty() ? now : earliest_feasible_deadline(now))) {
-            refuse_as_late(held.write);
+        QueuedWrite queued = queue_.pop();
+        overload_.note_wait(now - queued.since);
+        if (queued.write.deadline <= (queue_.empty() ? now : earliest_feasible_deadline(now))) {
+            refuse_as_late(queued.write);
             continue;
         }
-        dispatch(now, held.command.view(), std::move(held.write));
+        dispatch(now, queued.command.view(), std::move(queued.write));
     }
     if (queue_.empty()) return backlog_limit_.note_empty(now);
     if (pace_.next_write() <= now) return;
@@ -133,9 +133,9 @@ void Writes::drop_unwanted(Instant now) {
             return cancelled.contains(write.asker) ||
                    (checks_connections && !answers_.is_connected(write.asker));
         };
-        for (const HeldWrite& held :
-             queue_.take_if([&](const HeldWrite& each) { return is_unwanted(each.write); }))
-            answers_.release(held.write.asker, held.write.bytes);
+        for (const QueuedWrite& queued :
+             queue_.take_if([&](const QueuedWrite& each) { return is_unwanted(each.write); }))
+            answers_.release(queued.write.asker, queued.write.bytes);
         for (const PendingWrite& write : forwarding_.take_if(is_unwanted))
             answers_.release(write.asker, write.bytes);
         const auto is_unanswered = [&](const PendingWrite& write) {
@@ -167,19 +167,19 @@ void Writes::shed(Instant now) {
     if (first_queued_deadline_ <= earliest) refuse_due_by(earliest);
     const std::uint64_t backlog_max =
         backlog_limit_.queue_max(now, queue_.cost_of_flows(lacks_flow_control), cost_in_flight());
-    for (const HeldWrite& held : queue_.take_excess(backlog_max, lacks_flow_control))
-        refuse_as_late(held.write);
+    for (const QueuedWrite& queued : queue_.take_excess(backlog_max, lacks_flow_control))
+        refuse_as_late(queued.write);
 }
 
 void Writes::refuse_due_by(Instant time) {
     first_queued_deadline_ = never;
-    const auto is_late = [&](const HeldWrite& held) {
-        if (held.write.deadline > time)
-            first_queued_deadline_ = std::min(first_queued_deadline_, held.write.deadline);
-        return held.write.deadline <= time;
+    const auto is_late = [&](const QueuedWrite& queued) {
+        if (queued.write.deadline > time)
+            first_queued_deadline_ = std::min(first_queued_deadline_, queued.write.deadline);
+        return queued.write.deadline <= time;
     };
-    for (const HeldWrite& held : queue_.take_if(is_late))
-        refuse_as_late(held.write);
+    for (const QueuedWrite& queued : queue_.take_if(is_late))
+        refuse_as_late(queued.write);
 }
 
 void Writes::refuse_as_late(const PendingWrite& write) {

@@ -29,11 +29,11 @@ Forwarding::Forwarding(ClientId session, std::uint64_t session_window)
 std::string Forwarding::Entry::reason_for_expiry() const {
     if (stage == Stage::answered) return "this member has not caught up with its leader in time";
     if (!reason.empty()) return "the leader says: " + reason;
-    return held.write.may_be_applied ? "the leader did not answer in time" : "there is no leader";
+    return queued.write.may_be_applied ? "the leader did not answer in time" : "there is no leader";
 }
 
 void Forwarding::hold(const machine::Command& command, PendingWrite write) {
-    Entry entry{.held = {wire::OwnedCommand(command), std::move(write)}, .since = {}};
+    Entry entry{.queued = {wire::OwnedCommand(command), std::move(write)}, .since = {}};
     bool needs_session = !command.client;
     if (mutated(Mutant::forwarded_write_sent_twice)) needs_session = false;
     if (needs_session) {
@@ -42,13 +42,13 @@ void Forwarding::hold(const machine::Command& command, PendingWrite write) {
         own_.insert(entry.own);
     }
     const auto id = next_id_++;
-    cost_ += entry.held.write.window_cost();
+    cost_ += entry.queued.write.window_cost();
     entries_.emplace(id, std::move(entry));
     unsent_.push_back(id);
 }
 
 machine::Command Forwarding::command_of(const Entry& entry) const {
-    auto command = entry.held.command.view();
+    auto command = entry.queued.command.view();
     if (!entry.own) return command;
     command.client = session_;
     command.sequence = entry.own;
@@ -82,17 +82,17 @@ void Forwarding::drop_copy(std::uint64_t copy, Entry& entry) {
     } else {
         entry.first_copy_is_out = false;
     }
-    entry.held.write.may_be_applied = entry.may_be_applied();
+    entry.queued.write.may_be_applied = entry.may_be_applied();
 }
 
-HeldWrite Forwarding::take(Entries::iterator entry) {
-    HeldWrite held = std::move(entry->second.held);
-    cost_ -= held.write.window_cost();
+QueuedWrite Forwarding::take(Entries::iterator entry) {
+    QueuedWrite queued = std::move(entry->second.queued);
+    cost_ -= queued.write.window_cost();
     own_.erase(entry->second.own);
     for (const std::uint64_t copy : entry->second.later_copies)
         later_copies_.erase(copy);
     entries_.erase(entry);
-    return held;
+    return queued;
 }
 
 // Resends go first, because new writes wait for them when the session's window is full.
@@ -115,24 +115,24 @@ wire::Forward Forwarding::take_unsent(Instant now) {
         unsent_.pop_front();
         if (found == entries_.end()) continue;
         auto& entry = found->second;
-        if (entry.stage != Stage::here || entry.held.write.deadline <= now) continue;
+        if (entry.stage != Stage::here || entry.queued.write.deadline <= now) continue;
         if (entry.was_sent()) sometimes(Sometimes::forwarded_write_repeated);
         entry.stage = Stage::at_leader;
         entry.since = now;
-        entry.held.write.may_be_applied = true;
-        const auto left = std::max<std::int64_t>(1, to_milliseconds(entry.held.write.deadline - now));
+        entry.queued.write.may_be_applied = true;
+        const auto left = std::max<std::int64_t>(1, to_milliseconds(entry.queued.write.deadline - now));
         forward.commands.push_back({add_copy(id, entry), static_cast<std::uint32_t>(left), command_of(entry),
-                                    static_cast<std::uint32_t>(flow_of(entry.held.write.asker).id)});
-        bytes += entry.held.write.bytes;
+                                    static_cast<std::uint32_t>(flow_of(entry.queued.write.asker).id)});
+        bytes += entry.queued.write.bytes;
     }
     return forward;
 }
 
-std::vector<HeldWrite> Forwarding::take_all() {
-    std::vector<HeldWrite> all;
+std::vector<QueuedWrite> Forwarding::take_all() {
+    std::vector<QueuedWrite> all;
     if (!entries_.empty()) sometimes(Sometimes::held_write_taken_up_by_new_leader);
     for (auto& [id, entry] : entries_)
-        all.push_back({wire::OwnedCommand(command_of(entry)), std::move(entry.held.write)});
+        all.push_back({wire::OwnedCommand(command_of(entry)), std::move(entry.queued.write)});
     entries_.clear();
     later_copies_.clear();
     unsent_.clear();
@@ -173,12 +173,12 @@ std::vector<Forwarding::Answered> Forwarding::take_answered(
 std::vector<PendingWrite> Forwarding::take_if(const std::function<bool(const PendingWrite&)>& is_unwanted) {
     std::vector<PendingWrite> taken;
     for (auto next = entries_.begin(); next != entries_.end();)
-        if (const auto entry = next++; is_unwanted(entry->second.held.write))
+        if (const auto entry = next++; is_unwanted(entry->second.queued.write))
             taken.push_back(take(entry).write);
     return taken;
 }
 
-std::optional<HeldWrite> Forwarding::refused(Instant now, std::uint64_t copy, const Refusal& refusal) {
+std::optional<QueuedWrite> Forwarding::refused(Instant now, std::uint64_t copy, const Refusal& refusal) {
     const auto found = entry_of(copy);
     if (found == entries_.end() || !found->second.was_sent() || found->second.stage == Stage::answered)
         return std::nullopt;
@@ -189,7 +189,7 @@ std::optional<HeldWrite> Forwarding::refused(Instant now, std::uint64_t copy, co
     bool is_without_effect = !entry.may_be_applied();
     if (mutated(Mutant::refusal_of_a_copy_believed)) is_without_effect = true;
     if (refusal.by_any_leader && entry.stage != Stage::here && is_without_effect) {
-        entry.held.write.may_be_applied = false;
+        entry.queued.write.may_be_applied = false;
         return take(found);
     }
     if (!is_last || entry.stage != Stage::at_leader) return std::nullopt;
@@ -215,14 +215,15 @@ std::vector<Forwarding::Expired> Forwarding::expire(Instant now, Duration round_
     std::vector<Expired> expired;
     for (auto position = entries_.begin(); position != entries_.end();) {
         auto& [id, entry] = *position;
-        if (entry.held.write.deadline <= now) {
-            sometimes(entry.held.write.may_be_applied ? Sometimes::forwarded_write_expired
-                                                      : Sometimes::write_expired_without_leader);
+        if (entry.queued.write.deadline <= now) {
+            sometimes(entry.queued.write.may_be_applied ? Sometimes::forwarded_write_expired
+                                                        : Sometimes::write_expired_without_leader);
             std::string reason = entry.reason_for_expiry();
             expired.push_back({take(position++).write, std::move(reason)});
             continue;
         }
-        const auto shares = static_cast<int>(1 + entry.held.write.bytes / wire::limits::write_bytes_per_wait);
+        const auto shares =
+            static_cast<int>(1 + entry.queued.write.bytes / wire::limits::write_bytes_per_wait);
         const auto resend_delay = first_wait * (shares << std::min(entry.repeats, doublings_max));
         if (entry.awaits_leader() && now - entry.since >= resend_delay) {
             ++entry.repeats;

@@ -34,12 +34,12 @@ class Forwarding {
     [[nodiscard]] wire::Forward take_unsent(Instant now);
 
     // Returns all writes, for this node to propose as the new leader.
-    [[nodiscard]] std::vector<HeldWrite> take_all();
+    [[nodiscard]] std::vector<QueuedWrite> take_all();
 
     // Keeps the leader's answer for take_answered(), unless it is late or a duplicate.
     void answered(Instant now, const wire::ForwardedOutcome& answer);
     struct Answered {
-        HeldWrite held;
+        QueuedWrite queued;
         wire::ForwardedOutcome answer;
     };
     // Returns the writes that have failed, and those whose commands `is_applied` finds in this node's own
@@ -54,7 +54,7 @@ class Forwarding {
     };
     // The leader rejected or lost this copy. Returns the write if by_any_leader and no copy can apply.
     // Otherwise the write is resent later, or to the next leader.
-    [[nodiscard]] std::optional<HeldWrite> refused(Instant now, std::uint64_t copy, const Refusal& refusal);
+    [[nodiscard]] std::optional<QueuedWrite> refused(Instant now, std::uint64_t copy, const Refusal& refusal);
 
     void leader_changed();
 
@@ -83,7 +83,7 @@ class Forwarding {
         answered,   // The leader has applied the write, and this node has not.
     };
     struct Entry {
-        HeldWrite held;
+        QueuedWrite queued;
         Stage stage = Stage::here;
         Instant since;  // The stage at_leader or waiting began at this time.
         Sequence own;   // Zero if the command has its client's session.
@@ -106,7 +106,7 @@ class Forwarding {
     [[nodiscard]] Entries::iterator entry_of(std::uint64_t copy);
     [[nodiscard]] std::uint64_t add_copy(std::uint64_t id, Entry& entry);
     void drop_copy(std::uint64_t copy, Entry& entry);
-    [[nodiscard]] HeldWrite take(Entries::iterator entry);
+    [[nodiscard]] QueuedWrite take(Entries::iterator entry);
     void queue_again(std::uint64_t id, Entry& entry);
     [[nodiscard]] machine::Command command_of(const Entry& entry) const;
     [[nodiscard]] bool is_beyond_window(const Entry& entry) const;

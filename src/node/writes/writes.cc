@@ -113,8 +113,8 @@ LeaseId Writes::draw_lease(Instant now) {
 
 void Writes::submit(Instant now) {
     if (replica_.leads() && (!forwarding_.empty() || forwarding_.has_resends())) {
-        for (HeldWrite& held : forwarding_.take_all())
-            propose_once(now, held.command.view(), std::move(held.write));
+        for (QueuedWrite& queued : forwarding_.take_all())
+            propose_once(now, queued.command.view(), std::move(queued.write));
     }
     dispatch_queued(now);
     if (replica_.leads()) return propose(now);
@@ -336,9 +336,9 @@ void Writes::stopped_leading() {
     for (const PendingWrite& write : unproposed)
         refuse_unproposed(write, deposed);
     // The queued writes of this node's own clients go to the next leader.
-    for (const HeldWrite& held :
-         queue_.take_if([](const HeldWrite& each) { return bool(each.write.asker.forwarded_by); }))
-        refuse_unproposed(held.write, deposed);
+    for (const QueuedWrite& queued :
+         queue_.take_if([](const QueuedWrite& each) { return bool(each.write.asker.forwarded_by); }))
+        refuse_unproposed(queued.write, deposed);
     Code code = Code::outcome_unknown;
     if (mutated(Mutant::outcome_failed_though_proposed)) code = Code::unavailable;
     for (const PendingWrite& write : proposed)
@@ -456,10 +456,10 @@ void Writes::answer_forwarded(Instant now) {
                std::holds_alternative<machine::LeaseKeepAlive>(command.operation) ||
                replica_.machine.has_applied(command.client, command.sequence);
     };
-    for (const auto& [held, answer] : forwarding_.take_answered(is_applied)) {
-        const PendingWrite& write = held.write;
+    for (const auto& [queued, answer] : forwarding_.take_answered(is_applied)) {
+        const PendingWrite& write = queued.write;
         note_completed(now, write);
-        if (audit_.logs(write.asker)) audit_.answered(write.asker, held.command.view(), answer.outcome);
+        if (audit_.logs(write.asker)) audit_.answered(write.asker, queued.command.view(), answer.outcome);
         answer_or_wait(write, answer.outcome, answer.message);
         answers_.release(write.asker, write.bytes);
     }

@@ -146,7 +146,7 @@ class Writes {
     CatchUpPace& pace_;
     OverloadLog& overload_;
 
-    FairQueue<HeldWrite> queue_;
+    FairQueue<QueuedWrite> queue_;
     BacklogLimit backlog_limit_;
     Instant next_shedding_{};
     Instant first_queued_deadline_ = never;  // No write in the queue has an earlier one.

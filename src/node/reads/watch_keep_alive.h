@@ -16,7 +16,7 @@
 
 namespace kvbus::node {
 
-class WatchHolds {
+class WatchKeepAlive {
   public:
     static constexpr Duration hold_life = std::chrono::seconds{15};
 
