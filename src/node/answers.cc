@@ -103,14 +103,14 @@ std::string explain_write(Code code, const machine::Machine& machine, const mach
     return compaction == nullptr ? std::string{} : explain_revision(code, machine, compaction->revision);
 }
 
-bool Answers::admit_request(const Asker& asker, std::size_t bytes) {
+bool Answers::admit_request(const Requester& requester, std::size_t bytes) {
     if (requests_left_ == 0 || bytes > request_bytes_left_) {
-        overloaded(asker, "the member has too many requests under way; try again later",
+        overloaded(requester, "the member has too many requests under way; try again later",
                    Refusal::node_memory);
         return false;
     }
-    if (!shares_.take(asker.by, bytes)) {
-        overloaded(asker, "this user has too many requests under way at the member; try again later",
+    if (!shares_.take(requester.by, bytes)) {
+        overloaded(requester, "this user has too many requests under way at the member; try again later",
                    Refusal::node_memory);
         return false;
     }
@@ -119,13 +119,13 @@ bool Answers::admit_request(const Asker& asker, std::size_t bytes) {
     return true;
 }
 
-bool Answers::admit_reply(const Asker& asker, std::size_t bytes) {
-    if (asker.forwarded_by || port_.has_room(asker.route, bytes)) {
-        if (bytes >= large_reply_bytes_min && on_large_reply_) on_large_reply_(asker, bytes);
+bool Answers::admit_reply(const Requester& requester, std::size_t bytes) {
+    if (requester.forwarded_by || port_.has_room(requester.route, bytes)) {
+        if (bytes >= large_reply_bytes_min && on_large_reply_) on_large_reply_(requester, bytes);
         return true;
     }
     overloaded(
-        asker,
+        requester,
         "too many answers wait for clients that have not read them yet; read those, and try again later",
         Refusal::reply_memory);
     return false;
@@ -162,62 +162,65 @@ void Answers::send_bodies() {
     bytes_ = latest_ = 0;
 }
 
-void Answers::outcome(const Asker& asker, const machine::Outcome& outcome, std::string_view explanation) {
+void Answers::outcome(const Requester& requester, const machine::Outcome& outcome,
+                      std::string_view explanation) {
     if (outcome.code != Code::ok) {
-        error(asker, outcome.code, explanation.empty() ? explain(outcome.code) : explanation);
-    } else if (asker.forwarded_by) {
-        add_forwarded(asker, {asker.id, outcome, {}});
-    } else if (!asker.is_this_node()) {
+        error(requester, outcome.code, explanation.empty() ? explain(outcome.code) : explanation);
+    } else if (requester.forwarded_by) {
+        add_forwarded(requester, {requester.id, outcome, {}});
+    } else if (!requester.is_this_node()) {
         // The header may predate the write's entry. Only a keep-alive may be ahead of this node's state.
-        auto about = head(asker);
+        auto about = head(requester);
         about.header.revision = std::max(about.header.revision, outcome.revision);
-        wire::append_write_reply(open(asker.route), about, outcome);
+        wire::append_write_reply(open(requester.route), about, outcome);
         appended(outcome.answer ? wire::answer_bytes_max(*outcome.answer) : 0);
     }
 }
 
-void Answers::error(const Asker& asker, Code code, std::string_view message, Revision first_revision) {
-    if (code == Code::overloaded) return overloaded(asker, message);
-    send_error(asker, code, message, first_revision);
+void Answers::error(const Requester& requester, Code code, std::string_view message,
+                    Revision first_revision) {
+    if (code == Code::overloaded) return overloaded(requester, message);
+    send_error(requester, code, message, first_revision);
 }
 
-void Answers::send_error(const Asker& asker, Code code, std::string_view message, Revision first_revision) {
-    if (asker.forwarded_by) {
-        add_forwarded(asker, {asker.id, {code, {}, 0, {}}, std::string(message)});
-    } else if (!asker.is_this_node()) {
+void Answers::send_error(const Requester& requester, Code code, std::string_view message,
+                         Revision first_revision) {
+    if (requester.forwarded_by) {
+        add_forwarded(requester, {requester.id, {code, {}, 0, {}}, std::string(message)});
+    } else if (!requester.is_this_node()) {
         if (on_denial_ && (code == Code::permission_denied || code == Code::unauthenticated))
-            on_denial_(asker, code, message);
+            on_denial_(requester, code, message);
         if (is_failure_of_the_cluster(code)) ++failures_;
-        wire::append_error_reply(open(asker.route), head(asker), code, message, first_revision);
+        wire::append_error_reply(open(requester.route), head(requester), code, message, first_revision);
     }
 }
 
-void Answers::overloaded(const Asker& asker, std::string_view message, Refusal reason) {
+void Answers::overloaded(const Requester& requester, std::string_view message, Refusal reason) {
     sometimes(Sometimes::request_refused_as_overload);
-    if (on_refusal_) on_refusal_(asker, reason, message);
-    send_error(asker, Code::overloaded, message, {});
+    if (on_refusal_) on_refusal_(requester, reason, message);
+    send_error(requester, Code::overloaded, message, {});
 }
 
-void Answers::watch(const Asker& asker, const wire::WatchReplyBuilder& reply, Revision next,
+void Answers::watch(const Requester& requester, const wire::WatchReplyBuilder& reply, Revision next,
                     std::uint64_t next_offset) {
-    reply.append_to(open(asker.route), head(asker), next, next_offset);
+    reply.append_to(open(requester.route), head(requester), next, next_offset);
     appended(reply.bytes());
 }
 
-void Answers::encoded_reply(const Asker& asker, std::string reply) {
-    if (!admit_reply(asker, reply.size())) return;
-    appended(bodies_.emplace_back(Body{asker.route, std::move(reply)}).bytes.size());
+void Answers::encoded_reply(const Requester& requester, std::string reply) {
+    if (!admit_reply(requester, reply.size())) return;
+    appended(bodies_.emplace_back(Body{requester.route, std::move(reply)}).bytes.size());
 }
 
-void Answers::add_forwarded(const Asker& asker, wire::ForwardedOutcome outcome) {
+void Answers::add_forwarded(const Requester& requester, wire::ForwardedOutcome outcome) {
     const std::size_t bytes = outcome.outcome.answer ? wire::answer_bytes_max(*outcome.outcome.answer) : 0;
     const auto has_room = [&](const ForwardedReply& reply) {
-        return reply.to == asker.forwarded_by && reply.body.refuses_for_good == asker.asks_once &&
+        return reply.to == requester.forwarded_by && reply.body.refuses_for_good == requester.asks_once &&
                (bytes == 0 || reply.bytes + bytes <= forwarded_bytes_max);
     };
     auto reply = std::ranges::find_if(forwarded_, has_room);
     if (reply == forwarded_.end())
-        reply = forwarded_.insert(reply, ForwardedReply{asker.forwarded_by, {{}, asker.asks_once}});
+        reply = forwarded_.insert(reply, ForwardedReply{requester.forwarded_by, {{}, requester.asks_once}});
     reply->bytes += bytes;
     reply->body.outcomes.push_back(std::move(outcome));
 }

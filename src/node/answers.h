@@ -38,64 +38,69 @@ class Answers {
           shares_(in_flight_requests_max, in_flight_bytes_max) {}
 
     // Told of each client that is refused for lack of a key or a permission.
-    using OnDenial = std::function<void(const Asker&, Code, std::string_view message)>;
+    using OnDenial = std::function<void(const Requester&, Code, std::string_view message)>;
     void on_denial(OnDenial tell) { on_denial_ = std::move(tell); }
 
     // Told of each large reply, and of each request that is refused as overloaded.
-    using OnLargeReply = std::function<void(const Asker&, std::size_t bytes)>;
-    using OnRefusal = std::function<void(const Asker&, Refusal, std::string_view message)>;
+    using OnLargeReply = std::function<void(const Requester&, std::size_t bytes)>;
+    using OnRefusal = std::function<void(const Requester&, Refusal, std::string_view message)>;
     void on_load(OnLargeReply on_large_reply, OnRefusal on_refusal) {
         on_large_reply_ = std::move(on_large_reply);
         on_refusal_ = std::move(on_refusal);
     }
 
     // Counts a request as in flight until release() or fail(). False: there are too many, and it was refused.
-    [[nodiscard]] bool admit_request(const Asker& asker, std::size_t bytes);
-    void release(const Asker& asker, std::size_t bytes) {
-        shares_.give_back(asker.by, bytes);
+    [[nodiscard]] bool admit_request(const Requester& requester, std::size_t bytes);
+    void release(const Requester& requester, std::size_t bytes) {
+        shares_.give_back(requester.by, bytes);
         ++requests_left_;
         request_bytes_left_ += bytes;
     }
     void fail(const auto& pending, Code code, std::string_view message) {
-        error(pending.asker, code, message);
-        release(pending.asker, pending.bytes);
+        error(pending.requester, code, message);
+        release(pending.requester, pending.bytes);
     }
     void shed(const PendingWrite& write, Refusal reason, std::string_view message) {
-        overloaded(write.asker, message, reason);
-        release(write.asker, write.bytes);
+        overloaded(write.requester, message, reason);
+        release(write.requester, write.bytes);
     }
 
     // What the replies say about this node from now on.
     void set_header(const Header& header) { header_ = header; }
     [[nodiscard]] const Header& header() const { return header_; }
-    [[nodiscard]] wire::ReplyHead head(const Asker& asker) const { return {asker.id, asker.type, header_}; }
+    [[nodiscard]] wire::ReplyHead head(const Requester& requester) const {
+        return {requester.id, requester.type, header_};
+    }
 
     // `explanation`: of what is not ok, if there is more to say than its code does.
-    void outcome(const Asker& asker, const machine::Outcome& outcome, std::string_view explanation = {});
+    void outcome(const Requester& requester, const machine::Outcome& outcome,
+                 std::string_view explanation = {});
     // `first_revision` belongs to compacted.
-    void error(const Asker& asker, Code code, std::string_view message, Revision first_revision = {});
-    void error(const Asker& asker, const Error& why) { error(asker, why.code, why.message); }
-    void overloaded(const Asker& asker, std::string_view message, Refusal reason = Refusal::node_limit);
+    void error(const Requester& requester, Code code, std::string_view message, Revision first_revision = {});
+    void error(const Requester& requester, const Error& why) { error(requester, why.code, why.message); }
+    void overloaded(const Requester& requester, std::string_view message,
+                    Refusal reason = Refusal::node_limit);
     // The reply has been admitted.
-    void watch(const Asker& asker, const wire::WatchReplyBuilder& reply, Revision next,
+    void watch(const Requester& requester, const wire::WatchReplyBuilder& reply, Revision next,
                std::uint64_t next_offset = 0);
 
     // Answers a client by one of wire's append_*_reply functions. A large reply has to be admitted.
-    void reply(const Asker& asker, const auto& append, const auto&... fields) {
-        append(open(asker.route), head(asker), fields...);
+    void reply(const Requester& requester, const auto& append, const auto&... fields) {
+        append(open(requester.route), head(requester), fields...);
     }
-    void large_reply(const Asker& asker, std::size_t bytes, const auto& append, const auto&... fields) {
-        if (!admit_reply(asker, bytes)) return;
-        reply(asker, append, fields...);
+    void large_reply(const Requester& requester, std::size_t bytes, const auto& append,
+                     const auto&... fields) {
+        if (!admit_reply(requester, bytes)) return;
+        reply(requester, append, fields...);
         appended(bytes);
     }
     // A large reply that becomes a frame of its own, without a copy.
-    void encoded_reply(const Asker& asker, std::string reply);
+    void encoded_reply(const Requester& requester, std::string reply);
     // False: the client leaves too much unread for a reply of this size, and the request was refused.
-    [[nodiscard]] bool admit_reply(const Asker& asker, std::size_t bytes = 0);
+    [[nodiscard]] bool admit_reply(const Requester& requester, std::size_t bytes = 0);
 
-    [[nodiscard]] bool is_connected(const Asker& asker) const {
-        return asker.forwarded_by || asker.is_this_node() || port_.is_open(asker.route);
+    [[nodiscard]] bool is_connected(const Requester& requester) const {
+        return requester.forwarded_by || requester.is_this_node() || port_.is_open(requester.route);
     }
     [[nodiscard]] bool take_loss(const Route& route) { return port_.take_loss(route); }
 
@@ -124,8 +129,8 @@ class Answers {
         std::string bytes;
     };
     std::string& open(const Route& route);  // to append one reply; valid until the next call
-    void send_error(const Asker& asker, Code code, std::string_view message, Revision first_revision);
-    void add_forwarded(const Asker& asker, wire::ForwardedOutcome outcome);
+    void send_error(const Requester& requester, Code code, std::string_view message, Revision first_revision);
+    void add_forwarded(const Requester& requester, wire::ForwardedOutcome outcome);
     // After either of these two, no reply that was opened before is valid any more.
     void send_bodies();
     void appended(std::size_t bytes);  // about the size of the last answer

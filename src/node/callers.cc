@@ -89,28 +89,28 @@ Result<CredentialId> Node::State::credential_of(const Route& route, const wire::
     return Error{Code::unauthenticated, "the client's key was removed; ask root for a new one"};
 }
 
-Result<void> Node::State::check_rule(const Asker& asker, const wire::AccessRule& rule) const {
+Result<void> Node::State::check_rule(const Requester& requester, const wire::AccessRule& rule) const {
     if (rule.need == wire::Need::denied)
         return Error{Code::permission_denied, "no client may use this method"};
-    const bool is_checked_when_applied = asker.type == wire::RequestType::compact ||
-                                         asker.type == wire::RequestType::migrate ||
-                                         asker.type == wire::RequestType::erase;
+    const bool is_checked_when_applied = requester.type == wire::RequestType::compact ||
+                                         requester.type == wire::RequestType::migrate ||
+                                         requester.type == wire::RequestType::erase;
     return restrictions.check_both([&](const machine::Auth& auth) -> Result<void> {
-        if (asker.is_anonymous && auth.state().is_enabled && rule.need != wire::Need::nothing)
+        if (requester.is_anonymous && auth.state().is_enabled && rule.need != wire::Need::nothing)
             return Error{Code::permission_denied,
                          "a client without a user may not " + std::string(rule.doing) + "; log in"};
         if (rule.need != wire::Need::root || is_checked_when_applied) return {};
-        return machine::check_root(auth, asker.by, rule.doing);
+        return machine::check_root(auth, requester.by, rule.doing);
     });
 }
 
 // etcd's API shows the hash only to root. It asks for the status in its own name if a certificate may lack a
 // user.
-bool Node::State::may_see_hash(Asker asker) const {
+bool Node::State::may_see_hash(Requester requester) const {
     constexpr wire::AccessRule rule = wire::access_rule_of("Maintenance/HashKV");
-    if (asker.gateways_client.empty() || check_rule(asker, rule)) return true;
-    asker.by = user_of_certificate({.certificate = asker.certificate.view(), .may_be_root = true});
-    return asker.route.is_in_process && asker.by && check_rule(asker, rule);
+    if (requester.gateways_client.empty() || check_rule(requester, rule)) return true;
+    requester.by = user_of_certificate({.certificate = requester.certificate.view(), .may_be_root = true});
+    return requester.route.is_in_process && requester.by && check_rule(requester, rule);
 }
 
 // Any caller that the peer port admits gets here, so a joiner may only claim a member that root has added.
@@ -129,19 +129,20 @@ Result<void> Node::State::check_joiner(const wire::Request& request) const {
         "the peer port only admits a member that was announced at its address; run 'etcdctl member add'"};
 }
 
-Result<void> Node::State::check_at_intake(const Asker& asker, const wire::Request& request) const {
+Result<void> Node::State::check_at_intake(const Requester& requester, const wire::Request& request) const {
     using enum wire::RequestType;
     if (follows_etcd(config.form)) {
         // No entry may name a local caller below that level.
-        if (!gate.has_adopted_keys() && asker.type != wire::RequestType::status && asker.type != members)
+        if (!gate.has_adopted_keys() && requester.type != wire::RequestType::status &&
+            requester.type != members)
             return Error{Code::unavailable,
                          "this member is in no cluster yet; a majority of the members must start"};
-        if (asker.route.key() == wire::joiner_socket) return check_joiner(request);
+        if (requester.route.key() == wire::joiner_socket) return check_joiner(request);
     }
-    if (!asker.is_anonymous && wire::access_rule_of(asker.type).need == wire::Need::keys) return {};
-    if (asker.type != auth_change && asker.type != auth && asker.type != login)
-        return check_rule(asker, wire::access_rule_of(asker.type));
-    if (!asker.by)
+    if (!requester.is_anonymous && wire::access_rule_of(requester.type).need == wire::Need::keys) return {};
+    if (requester.type != auth_change && requester.type != auth && requester.type != login)
+        return check_rule(requester, wire::access_rule_of(requester.type));
+    if (!requester.by)
         return Error{Code::unauthenticated,
                      config.keys
                          ? "users and roles are not for the port without keys; name a key file with --keys"
@@ -153,28 +154,30 @@ Result<void> Node::State::check_at_intake(const Asker& asker, const wire::Reques
         return Error{Code::invalid_argument, "name: must not have a control character (U+0080 to U+009F)"};
     const auto* question = std::get_if<wire::AuthRequest>(&request.body);
     const bool names_method = question != nullptr && !question->etcd_method.empty();
-    return check_rule(
-        asker, names_method ? wire::access_rule_of(question->etcd_method) : wire::access_rule_of(asker.type));
+    return check_rule(requester, names_method ? wire::access_rule_of(question->etcd_method)
+                                              : wire::access_rule_of(requester.type));
 }
 
-Result<void> Node::State::sign(const Asker& asker, machine::Command& command) {
+Result<void> Node::State::sign(const Requester& requester, machine::Command& command) {
     const machine::Machine& machine = replica.machine;
-    command.by = asker.by;
+    command.by = requester.by;
     // Earlier releases make the calls of root's certificate as local_root, and a retry may go to one of them.
-    const machine::Principal* who = asker.certificate.empty() ? nullptr : machine.auth().find(asker.by);
+    const machine::Principal* who =
+        requester.certificate.empty() ? nullptr : machine.auth().find(requester.by);
     const bool is_root_by_certificate = follows_etcd(config.form) && who != nullptr && who->is_root &&
-                                        asker.by == machine::stream_credential_of(who->id);
-    command.client = gate.session_of(is_root_by_certificate ? machine::local_root : asker.by, command.client);
+                                        requester.by == machine::stream_credential_of(who->id);
+    command.client =
+        gate.session_of(is_root_by_certificate ? machine::local_root : requester.by, command.client);
 
     auto* change = std::get_if<machine::ChangeAuth>(&command.operation);
     if (change == nullptr) return {};
     *change = {.change = change->change,
-               .user = audit.name_of(asker.by),
-               .host = asker.host(),
-               .is_anonymous = asker.is_anonymous,
-               .is_from_gateway = !asker.gateways_client.empty()};
+               .user = audit.name_of(requester.by),
+               .host = requester.host(),
+               .is_anonymous = requester.is_anonymous,
+               .is_from_gateway = !requester.gateways_client.empty()};
     if (machine.level() >= machine::level_management_rules) return {};
-    const Result<void> allowed = machine::check_management_rules(machine.auth(), *change, asker.by);
+    const Result<void> allowed = machine::check_management_rules(machine.auth(), *change, requester.by);
     change->is_anonymous = change->is_from_gateway = false;
     return allowed;
 }

@@ -81,14 +81,14 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
             continue;
         }
         auto& request = std::get<wire::Request>(decoded);
-        Asker asker{.route = route, .id = request.id, .type = type_of(request)};
-        if (caller.by) asker.by = *caller.by;
-        asker.is_anonymous = caller.is_anonymous;
-        asker.connection = caller.connection;
+        Requester requester{.route = route, .id = request.id, .type = type_of(request)};
+        if (caller.by) requester.by = *caller.by;
+        requester.is_anonymous = caller.is_anonymous;
+        requester.connection = caller.connection;
         if (!caller.gateways_client.empty()) {
-            asker.gateways_client = caller.gateways_client;
-            asker.certificate = caller.certificate;
-            asker.port = caller.port;
+            requester.gateways_client = caller.gateways_client;
+            requester.certificate = caller.certificate;
+            requester.port = caller.port;
         }
         const auto* addressee = std::get_if<wire::Addressee>(&request.body);
         const auto* bearer = std::get_if<wire::Bearer>(&request.body);
@@ -108,18 +108,18 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
             node.writes.cancel(route, cancel->request);
         } else if (route.single && !reader.done()) {
             return refuse(
-                asker.id, asker.type,
+                requester.id, requester.type,
                 {Code::malformed, "a REQ socket sends one request per message; several go through a DEALER"});
         } else if (!caller.by) {
-            node.answers.error(asker, caller.by.error());
+            node.answers.error(requester, caller.by.error());
         } else if (is_ours || is_about_the_node(request)) {
             const auto encoded = body.substr(body.size() - bytes_left, bytes_left - reader.bytes_left());
-            asker.ticket = tickets.add(request, asker.type, asker.by, encoded.size());
-            node.clients.note_request(now, asker, request, encoded.size());
-            node.take(now, std::move(asker), request, encoded);
+            requester.ticket = tickets.add(request, requester.type, requester.by, encoded.size());
+            node.clients.note_request(now, requester, request, encoded.size());
+            node.take(now, std::move(requester), request, encoded);
         } else {
             node.refuse(
-                now, asker,
+                now, requester,
                 {Code::wrong_cluster,
                  "the request is for another cluster than the one that member " + node.config.name +
                      " belongs to: that may have been restored from a backup, or come to this address later; "
@@ -128,113 +128,116 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
     }
 }
 
-void Node::State::take(Instant now, Asker&& asker, wire::Request& request, std::string_view encoded) {
+void Node::State::take(Instant now, Requester&& requester, wire::Request& request, std::string_view encoded) {
     const Duration timeout = std::chrono::milliseconds{request.timeout_ms};
     const Instant deadline = config.deadline(now, request.timeout_ms > 0 ? timeout : config.request_timeout);
-    if (bootstrap.must_defer(request)) return bootstrap.defer(now, std::move(asker), deadline, encoded);
-    serve(now, std::move(asker), deadline, request);
+    if (bootstrap.must_defer(request)) return bootstrap.defer(now, std::move(requester), deadline, encoded);
+    serve(now, std::move(requester), deadline, request);
 }
 
-void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Request& request) {
-    if (const Result<void> allowed = check_at_intake(asker, request); !allowed)
-        return answers.error(asker, allowed.error());
+void Node::State::serve(Instant now, Requester&& requester, Instant deadline, wire::Request& request) {
+    if (const Result<void> allowed = check_at_intake(requester, request); !allowed)
+        return answers.error(requester, allowed.error());
     if (!alarms.is_trusted() && !is_about_the_node(request))
-        return answers.error(asker, Code::unavailable, alarms.why_untrusted());
-    if (const auto refusal = health.refusal_alone(now); refusal && asker.type != wire::RequestType::status)
-        return answers.error(asker, *refusal);
+        return answers.error(requester, Code::unavailable, alarms.why_untrusted());
+    if (const auto refusal = health.refusal_alone(now);
+        refusal && requester.type != wire::RequestType::status)
+        return answers.error(requester, *refusal);
     if (replica.core.membership().voters.empty() && !is_about_the_node(request))
-        return answers.error(asker, Code::unavailable, "this member is in no cluster yet; ask another");
+        return answers.error(requester, Code::unavailable, "this member is in no cluster yet; ask another");
 
     const Overloaded dispatch{
         [&](machine::Command& command) {
-            if (const Result<void> allowed = asker.by ? sign(asker, command) : Result<void>{}; !allowed)
-                return answers.error(asker, allowed.error());
-            writes.serve(now, std::move(asker), deadline, command);
+            if (const Result<void> allowed = requester.by ? sign(requester, command) : Result<void>{};
+                !allowed)
+                return answers.error(requester, allowed.error());
+            writes.serve(now, std::move(requester), deadline, command);
         },
-        [&](wire::RangeRequest& range) { reads.serve_read(std::move(asker), deadline, range); },
-        [&](wire::LeaseStatusRequest& lease) { reads.serve_read(std::move(asker), deadline, lease); },
-        [&](wire::LeasesRequest& leases) { reads.serve_read(std::move(asker), deadline, leases); },
-        [&](wire::AuthRequest& auth) { reads.serve_read(std::move(asker), deadline, auth); },
-        [&](wire::LoginRequest& login) { reads.serve_read(std::move(asker), deadline, login); },
-        [&](wire::WatchRequest& watch) { reads.serve_watch(std::move(asker), deadline, watch); },
-        [&](wire::HoldWatchesRequest& hold) { reads.serve_hold(now, asker, hold); },
+        [&](wire::RangeRequest& range) { reads.serve_read(std::move(requester), deadline, range); },
+        [&](wire::LeaseStatusRequest& lease) { reads.serve_read(std::move(requester), deadline, lease); },
+        [&](wire::LeasesRequest& leases) { reads.serve_read(std::move(requester), deadline, leases); },
+        [&](wire::AuthRequest& auth) { reads.serve_read(std::move(requester), deadline, auth); },
+        [&](wire::LoginRequest& login) { reads.serve_read(std::move(requester), deadline, login); },
+        [&](wire::WatchRequest& watch) { reads.serve_watch(std::move(requester), deadline, watch); },
+        [&](wire::HoldWatchesRequest& hold) { reads.serve_hold(now, requester, hold); },
         [&](wire::SnapshotRequest& snapshot) {
-            if (config.has_users()) audit.answered(asker, "snapshot save");
-            reads.serve_snapshot(std::move(asker), deadline, snapshot);
+            if (config.has_users()) audit.answered(requester, "snapshot save");
+            reads.serve_snapshot(std::move(requester), deadline, snapshot);
         },
-        [&](wire::SnapshotChunkRequest& wanted) { snapshots.serve_chunk(now, asker, wanted); },
+        [&](wire::SnapshotChunkRequest& wanted) { snapshots.serve_chunk(now, requester, wanted); },
         [&](wire::DatabaseRequest& database) {
-            if (!snapshots.opens_database(database)) return snapshots.serve_database(now, asker, database);
-            if (config.has_users()) audit.answered(asker, "snapshot save");
-            reads.serve_read(std::move(asker), deadline, database);
+            if (!snapshots.opens_database(database))
+                return snapshots.serve_database(now, requester, database);
+            if (config.has_users()) audit.answered(requester, "snapshot save");
+            reads.serve_read(std::move(requester), deadline, database);
         },
         [&](wire::LogRequest& log) {
             // An uploader begins with a request that names no entry.
-            if (config.has_users() && !log.after.index) audit.answered(asker, "offsite copy");
-            reads.serve_read(std::move(asker), deadline, log);
+            if (config.has_users() && !log.after.index) audit.answered(requester, "offsite copy");
+            reads.serve_read(std::move(requester), deadline, log);
         },
         [&](wire::OffsiteReport& report) {
             if (const Result<void> noted = offsite_copies.note(now, report); !noted)
-                return answers.error(asker, noted.error());
-            answers.reply(asker, wire::append_status_reply, status(now));
+                return answers.error(requester, noted.error());
+            answers.reply(requester, wire::append_status_reply, status(now));
         },
         [&](MemberChange& change) {
             // check_joiner() has restricted what a joiner may change.
-            if (asker.route.key() == wire::joiner_socket) asker.by = machine::local_root;
+            if (requester.route.key() == wire::joiner_socket) requester.by = machine::local_root;
             if (!follows_etcd(config.form) || replica.machine.level() < machine::level_peer_urls) {
                 change.peer_url = wire::primary_url_in(change.peer_url);
                 if (const auto problem = wire::check_member_change(change))
-                    return answers.error(asker, *problem);
+                    return answers.error(requester, *problem);
             }
-            const bool has_rules = follows_etcd(config.form) || asker.route.is_in_process;
-            member_changes.serve(asker, deadline, change,
+            const bool has_rules = follows_etcd(config.form) || requester.route.is_in_process;
+            member_changes.serve(requester, deadline, change,
                                  has_rules ? config.member_rules : wire::MemberRules{});
         },
         [&](wire::MembersRequest& members) {
-            membership.serve(asker);
-            if (members.subscribes) membership.subscribe(asker.route);
+            membership.serve(requester);
+            if (members.subscribes) membership.subscribe(requester.route);
         },
         [&](wire::StatusRequest&) {
             wire::NodeStatus own = status(now);
-            if (!may_see_hash(asker)) own.state_hash = own.records_hash = 0;
-            if (check_rule(asker, wire::access_rule_of(wire::RequestType::connections)))
+            if (!may_see_hash(requester)) own.state_hash = own.records_hash = 0;
+            if (check_rule(requester, wire::access_rule_of(wire::RequestType::connections)))
                 clients.add_load_shares(now, own);
-            if (asker.route.key() == wire::joiner_socket) own = status_for_peer_port(own, replica.core);
-            answers.reply(asker, wire::append_status_reply, own);
+            if (requester.route.key() == wire::joiner_socket) own = status_for_peer_port(own, replica.core);
+            answers.reply(requester, wire::append_status_reply, own);
         },
-        [&](wire::ConnectionsRequest& connections) { clients.serve(now, asker, connections); },
+        [&](wire::ConnectionsRequest& connections) { clients.serve(now, requester, connections); },
         [&](wire::SettingsRequest&) {
-            answers.reply(asker, wire::append_settings_reply, SettingList{.settings = config.settings});
+            answers.reply(requester, wire::append_settings_reply, SettingList{.settings = config.settings});
         },
         [&](wire::TimelineRequest& times) {
             if (times.from || times.age.count() != 0)
-                return disk_history.serve(now, asker, times, reads.has_caught_up());
+                return disk_history.serve(now, requester, times, reads.has_caught_up());
             const wire::Timeline timeline = revision_times.timeline(now);
-            answers.large_reply(asker, timeline.spans.size() * sizeof(wire::RevisionSpan),
+            answers.large_reply(requester, timeline.spans.size() * sizeof(wire::RevisionSpan),
                                 wire::append_timeline_reply, timeline);
         },
-        [&](wire::DiskHistoryRequest& changes) { disk_history.serve(asker, changes); },
+        [&](wire::DiskHistoryRequest& changes) { disk_history.serve(requester, changes); },
         [&](wire::EraseDiskHistoryRequest& erase) {
-            if (config.has_users()) audit.answered(asker, "disk-history erase");
-            disk_history.serve(asker, erase);
+            if (config.has_users()) audit.answered(requester, "disk-history erase");
+            disk_history.serve(requester, erase);
         },
-        [&](wire::DefragmentRequest&) { memory.serve_defragment(std::move(asker), deadline); },
-        [&](wire::UsageRequest& usage) { reads.serve_read(std::move(asker), deadline, usage); },
+        [&](wire::DefragmentRequest&) { memory.serve_defragment(std::move(requester), deadline); },
+        [&](wire::UsageRequest& usage) { reads.serve_read(std::move(requester), deadline, usage); },
         [&](wire::CancelRequest&) {
-            refuse(now, asker, {Code::malformed, "a REQ socket cannot cancel a request"});
+            refuse(now, requester, {Code::malformed, "a REQ socket cannot cancel a request"});
         },
         [&](wire::Bearer&) {
-            refuse(now, asker, {Code::malformed, "no request follows the bearer"});
+            refuse(now, requester, {Code::malformed, "no request follows the bearer"});
         },
         [&](wire::Addressee&) {
-            refuse(now, asker, {Code::malformed, "no request follows the addressee"});
+            refuse(now, requester, {Code::malformed, "no request follows the addressee"});
         }};
     std::visit(dispatch, request.body);
 }
 
-void Node::State::refuse(Instant now, const Asker& asker, const Error& why) {
+void Node::State::refuse(Instant now, const Requester& requester, const Error& why) {
     client_refusals.add(now, why.message);
-    answers.error(asker, why);
+    answers.error(requester, why);
 }
 
 void Node::surplus_client_frame(const Route& route, std::string_view body) {

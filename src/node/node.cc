@@ -58,8 +58,9 @@ Node::State::State(Config settings, Boot boot, Ports outside, Instant now)
       log_reader(replica, ports.disk, answers, now),
       offsite_copies(ports.disk, boot.offsite_copies, now),
       started(now) {
-    answers.on_denial(
-        [this](const Asker& asker, Code code, std::string_view why) { audit.refused(asker, code, why); });
+    answers.on_denial([this](const Requester& requester, Code code, std::string_view why) {
+        audit.refused(requester, code, why);
+    });
     if (config.raft.is_witness) replica.machine.raise_level(machine::level_witness);
     alarms.set_witness(config.raft.is_witness);
     update_reply_header();
@@ -87,8 +88,8 @@ void Node::State::turn(Instant now) {
     health.check_foreign_peers(now);
     if (!bootstrap.is_complete())
         bootstrap.turn(now, writes.cancellations(),
-                       [&](Asker asker, Instant deadline, wire::Request& request) {
-                           serve(now, std::move(asker), deadline, request);
+                       [&](Requester requester, Instant deadline, wire::Request& request) {
+                           serve(now, std::move(requester), deadline, request);
                        });
 
     founding.turn(now);
@@ -148,8 +149,8 @@ void Node::State::manage_disk(Instant now) {
 
 void Node::State::manage_memory(Instant now) {
     if (memory.turn(now)) publish_memory_limits(now);
-    for (const Asker& asker : memory.take_defragmented(now))
-        answers.reply(asker, wire::append_status_reply, status(now));
+    for (const Requester& requester : memory.take_defragmented(now))
+        answers.reply(requester, wire::append_status_reply, status(now));
 
     // A running snapshot would have to write out all that is released, while writers wait for that memory.
     if (alarms.is_raised(AlarmType::memory) && replica.machine.has_release_backlog())

@@ -17,7 +17,7 @@
 namespace kvbus::node {
 
 // The sender of a request: a client of this node, or a node that forwarded the request.
-struct Asker {
+struct Requester {
     Route route;           // of the client
     NodeId forwarded_by;   // none: a client of this node
     std::uint64_t id = 0;  // the client's request id, or the forwarding node's own
@@ -41,7 +41,7 @@ struct Asker {
 };
 
 struct PendingWrite {
-    Asker asker;
+    Requester requester;
     Instant deadline;
     std::uint32_t bytes = 0;
     bool answered = false;        // its deadline passed; the command itself may still be applied
@@ -61,9 +61,9 @@ struct QueuedWrite {
 };
 
 // Requests of one connection share a flow. All those that one member forwards count as one host's.
-[[nodiscard]] inline Flow flow_of(const Asker& asker) {
-    if (asker.forwarded_by) return {asker.forwarded_by.value, asker.connection};
-    return {hash_bytes(asker.host()), hash_bytes(asker.route.address.view()) + asker.connection};
+[[nodiscard]] inline Flow flow_of(const Requester& requester) {
+    if (requester.forwarded_by) return {requester.forwarded_by.value, requester.connection};
+    return {hash_bytes(requester.host()), hash_bytes(requester.route.address.view()) + requester.connection};
 }
 
 }  // namespace kvbus::node

@@ -50,17 +50,18 @@ struct Node::State {
     [[nodiscard]] Result<CredentialId> credential_of(const Route& route, const wire::Bearer& bearer);
     [[nodiscard]] CredentialId user_of_certificate(const wire::Bearer& bearer) const;
     [[nodiscard]] Caller caller_of(const Route& route, const wire::Bearer& bearer);
-    [[nodiscard]] Result<void> check_rule(const Asker& asker, const wire::AccessRule& rule) const;
-    [[nodiscard]] bool may_see_hash(Asker asker) const;
+    [[nodiscard]] Result<void> check_rule(const Requester& requester, const wire::AccessRule& rule) const;
+    [[nodiscard]] bool may_see_hash(Requester requester) const;
     [[nodiscard]] Result<void> check_joiner(const wire::Request& request) const;
-    [[nodiscard]] Result<void> check_at_intake(const Asker& asker, const wire::Request& request) const;
-    [[nodiscard]] Result<void> sign(const Asker& asker, machine::Command& command);
+    [[nodiscard]] Result<void> check_at_intake(const Requester& requester,
+                                               const wire::Request& request) const;
+    [[nodiscard]] Result<void> sign(const Requester& requester, machine::Command& command);
     [[nodiscard]] std::string_view flaw_of_key(NodeId from, std::string_view key) const;
 
     // frames.cc
-    void take(Instant now, Asker&& asker, wire::Request& request, std::string_view encoded);
-    void serve(Instant now, Asker&& asker, Instant deadline, wire::Request& request);
-    void refuse(Instant now, const Asker& asker, const Error& why);  // a bad request
+    void take(Instant now, Requester&& requester, wire::Request& request, std::string_view encoded);
+    void serve(Instant now, Requester&& requester, Instant deadline, wire::Request& request);
+    void refuse(Instant now, const Requester& requester, const Error& why);  // a bad request
     [[nodiscard]] std::string_view check_founding(Instant now, const wire::PeerFrame& frame);
     void deliver(Instant now, NodeId from, wire::PeerBody& body);
 

@@ -72,15 +72,15 @@ std::string_view Audit::name_of(CredentialId by) const {
     return who == nullptr ? std::string_view{} : who->name;
 }
 
-AuditRecord Audit::record_of(const Asker& asker, std::string_view action, std::string target,
+AuditRecord Audit::record_of(const Requester& requester, std::string_view action, std::string target,
                              Code result) const {
-    return {.user = user_of(asker),
-            .host = asker.host(),
+    return {.user = user_of(requester),
+            .host = requester.host(),
             .action = action,
             .target = std::move(target),
             .result = result,
-            .port = asker.port,
-            .certificate = asker.certificate.view()};
+            .port = requester.port,
+            .certificate = requester.certificate.view()};
 }
 
 void Audit::emit(const AuditRecord& record) const {
@@ -100,10 +100,10 @@ void Audit::emit_refusal(AuditRecord record) {
     emit(record);
 }
 
-void Audit::refused(const Asker& asker, Code code, std::string_view message) {
+void Audit::refused(const Requester& requester, Code code, std::string_view message) {
     ++counters_.refused_requests;
     const std::string_view without_advice = message.substr(0, message.rfind(';'));
-    emit_refusal(record_of(asker, wire::name_of(asker.type), std::string(without_advice), code));
+    emit_refusal(record_of(requester, wire::name_of(requester.type), std::string(without_advice), code));
 }
 
 void Audit::refused_connection(std::string_view key, std::string_view host, bool is_of_node) {
@@ -118,20 +118,22 @@ void Audit::applied(const machine::ChangeAuth& command) {
     emit({command.user, command.host, wire::name_of(command.change->kind), target_of(*command.change)});
 }
 
-void Audit::answered(const Asker& asker, const machine::Command& command, const machine::Outcome& outcome) {
+void Audit::answered(const Requester& requester, const machine::Command& command,
+                     const machine::Outcome& outcome) {
     const bool is_routine =
-        asker.is_this_node() || std::holds_alternative<machine::LeaseKeepAlive>(command.operation);
-    if (asker.forwarded_by || outcome.code != Code::ok || is_routine ||
+        requester.is_this_node() || std::holds_alternative<machine::LeaseKeepAlive>(command.operation);
+    if (requester.forwarded_by || outcome.code != Code::ok || is_routine ||
         std::holds_alternative<machine::ChangeAuth>(command.operation))
         return;
     WrittenKeys written;
     std::visit([&](const auto& operation) { written.add(operation, outcome.answer.get()); },
                command.operation);
-    const bool is_erasure = asker.type == wire::RequestType::erase;
-    answered(asker, is_erasure ? "disk-history erase" : wire::name_of(asker.type), std::move(written.list));
+    const bool is_erasure = requester.type == wire::RequestType::erase;
+    answered(requester, is_erasure ? "disk-history erase" : wire::name_of(requester.type),
+             std::move(written.list));
 }
 
-void Audit::answered(const Asker& asker, const MemberChange& change, Code result) {
+void Audit::answered(const Requester& requester, const MemberChange& change, Code result) {
     constexpr std::array<std::string_view, 7> actions{
         "member add",     "member remove", "member promote",      "member update",
         "member replace", "move-leader",   "member add --witness"};
@@ -140,11 +142,11 @@ void Audit::answered(const Asker& asker, const MemberChange& change, Code result
     for (const std::string& detail : {change.name, change.peer_url})
         if (!detail.empty()) add_item(target, detail);
     const std::string_view action = actions.at(static_cast<std::size_t>(change.kind) - 1);
-    emit(record_of(asker, action, std::move(target), result));
+    emit(record_of(requester, action, std::move(target), result));
 }
 
-void Audit::answered(const Asker& asker, std::string_view action, std::string target) {
-    emit(record_of(asker, action, std::move(target), Code::ok));
+void Audit::answered(const Requester& requester, std::string_view action, std::string target) {
+    emit(record_of(requester, action, std::move(target), Code::ok));
 }
 
 }  // namespace kvbus::node

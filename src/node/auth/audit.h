@@ -22,24 +22,25 @@ class Audit {
     [[nodiscard]] std::string_view name_of(CredentialId by) const;  // Empty for an unknown credential.
 
     // Refusals are rate-limited. The next record has the number of suppressed ones.
-    void refused(const Asker& asker, Code code, std::string_view message);
+    void refused(const Requester& requester, Code code, std::string_view message);
     void refused_connection(std::string_view key, std::string_view host, bool is_of_node);
 
     void applied(const machine::ChangeAuth& command);
-    void answered(const Asker& asker, const machine::Command& command, const machine::Outcome& outcome);
-    void answered(const Asker& asker, const MemberChange& change, Code result);
-    void answered(const Asker& asker, std::string_view action, std::string target = {});
+    void answered(const Requester& requester, const machine::Command& command,
+                  const machine::Outcome& outcome);
+    void answered(const Requester& requester, const MemberChange& change, Code result);
+    void answered(const Requester& requester, std::string_view action, std::string target = {});
 
-    [[nodiscard]] bool logs(const Asker& writer) const {
+    [[nodiscard]] bool logs(const Requester& writer) const {
         return config_.audits_writes || (writer.type == wire::RequestType::erase && config_.has_users());
     }
 
   private:
-    [[nodiscard]] std::string_view user_of(const Asker& asker) const {
-        return asker.is_anonymous ? "" : name_of(asker.by);
+    [[nodiscard]] std::string_view user_of(const Requester& requester) const {
+        return requester.is_anonymous ? "" : name_of(requester.by);
     }
-    [[nodiscard]] AuditRecord record_of(const Asker& asker, std::string_view action, std::string target,
-                                        Code result) const;
+    [[nodiscard]] AuditRecord record_of(const Requester& requester, std::string_view action,
+                                        std::string target, Code result) const;
     void emit(const AuditRecord& record) const;
     void emit_refusal(AuditRecord record);
 

@@ -106,27 +106,28 @@ void Logins::forget_seals_except(std::span<const Member> members) {
 }
 
 // An unknown name gets a stable salt too, so that the reply does not reveal which users exist.
-wire::LoginReply Logins::recipe_for(const Asker& asker, const std::string& name) const {
+wire::LoginReply Logins::recipe_for(const Requester& requester, const std::string& name) const {
     const User* user = replica_.machine.auth().user(name);
     if (user == nullptr || !wire::has_password(*user))
         return {.recipe = {seal_of("salt", name), wire::password_memory_kib, wire::password_passes}};
-    const bool takes_bcrypt = machine::is_bcrypt(user->password) && gate_.is_gateway(asker.route.key());
+    const bool takes_bcrypt = machine::is_bcrypt(user->password) && gate_.is_gateway(requester.route.key());
     return {.recipe = recipe_of(user->password), .bcrypt_cost = takes_bcrypt ? user->password.passes : 0};
 }
 
-Result<CredentialId> Logins::check_proof(Instant now, const Asker& asker, const wire::LoginRequest& request) {
+Result<CredentialId> Logins::check_proof(Instant now, const Requester& requester,
+                                         const wire::LoginRequest& request) {
     const auto number_of = [&](const std::string& text) {
         return wire::load_big_endian<std::uint64_t>(seal_of("guesses", text).data());
     };
     const std::uint64_t sender =
-        number_of(std::string(asker.route.key()).append(asker.host()) + " " + request.name);
+        number_of(std::string(requester.route.key()).append(requester.host()) + " " + request.name);
     const std::uint64_t password = number_of(request.proof + request.name);
     if (!guesses_.allows(now, sender, password))
         return Error{Code::overloaded,
                      "there were too many wrong passwords for that user; try again in a second"};
     const User* user = replica_.machine.auth().user(request.name);
     if (user != nullptr && user->password_id &&
-        proves(request.proof, user->password, gate_.is_gateway(asker.route.key()))) {
+        proves(request.proof, user->password, gate_.is_gateway(requester.route.key()))) {
         guesses_.note_right(sender);
         return user->password_id;
     }
@@ -148,26 +149,26 @@ Result<CredentialId> Logins::check_gateway(CredentialId by, const std::string& n
                                             " without the role root; root logs in with a key or a password"};
 }
 
-void Logins::answer(Instant now, const Asker& asker, const wire::LoginRequest& request) {
+void Logins::answer(Instant now, const Requester& requester, const wire::LoginRequest& request) {
     if (!request.by_name && !config_.token_lifetime.allows_passwords)
-        return answers_.error(asker, Code::unsupported,
+        return answers_.error(requester, Code::unsupported,
                               "this member's setting auth-token allows no login by password; use a "
                               "client certificate");
     if (request.proof.empty() && !request.by_name)
-        return answers_.reply(asker, wire::append_login_reply, recipe_for(asker, request.name));
+        return answers_.reply(requester, wire::append_login_reply, recipe_for(requester, request.name));
     const auto credential =
-        request.by_name ? check_gateway(asker.by, request.name) : check_proof(now, asker, request);
-    if (!credential) return answers_.error(asker, credential.error());
+        request.by_name ? check_gateway(requester.by, request.name) : check_proof(now, requester, request);
+    if (!credential) return answers_.error(requester, credential.error());
     std::string claim(claim_bytes, '\0');
     wire::store_big_endian(claim.data(), credential->value);
     // Cluster time may not have moved since a start or an outage, which has ended the tokens of that time.
     const machine::ClusterTime time = replica_.machine.time(),
                                issued = time + machine::ClusterTime{horizon_.has_ended(time, time) ? 1 : 0};
     wire::store_big_endian(claim.data() + 8, static_cast<std::uint64_t>(issued.count()));
-    audit_.answered(asker, "login", request.name);
+    audit_.answered(requester, "login", request.name);
     const std::string token = to_hex(claim + seal_of("token", claim));
     note_use({digest_of(token), *credential, replica_.machine.auth().find(*credential)->id});
-    answers_.reply(asker, wire::append_login_reply, wire::LoginReply{token});
+    answers_.reply(requester, wire::append_login_reply, wire::LoginReply{token});
 }
 
 // The digest includes the cluster id, so that a restored cluster accepts no old token.
@@ -255,30 +256,30 @@ Result<CredentialId> Logins::unseal(std::string_view token) const {
     return credential;
 }
 
-void Logins::answer(const Asker& asker, const wire::AuthRequest& request) {
+void Logins::answer(const Requester& requester, const wire::AuthRequest& request) {
     const machine::Auth& auth = replica_.machine.auth();
     if (!request.etcd_method.empty()) {
         AuthResult status;
         if (request.etcd_method == "Auth/AuthStatus")
             status.state = {auth.state().revision, auth.state().is_enabled};
-        return answers_.reply(asker, wire::append_auth_reply, status);
+        return answers_.reply(requester, wire::append_auth_reply, status);
     }
     // Authentication may have been enabled since the request arrived.
-    if (asker.is_anonymous && auth.state().is_enabled)
-        return answers_.error(asker, Code::permission_denied,
+    if (requester.is_anonymous && auth.state().is_enabled)
+        return answers_.error(requester, Code::permission_denied,
                               "a client without a user may not see users; log in");
-    const machine::Principal& who = *auth.find(asker.by);
+    const machine::Principal& who = *auth.find(requester.by);
     AuthResult result{.header = {}, .caller = std::string(who.name), .state = as_seen_by(auth, who)};
     if (request.with_cluster_secret) {
         if (!config_.keys)
-            return answers_.error(asker, Code::unsupported, "a cluster of kvbus-etcd has no key files");
+            return answers_.error(requester, Code::unsupported, "a cluster of kvbus-etcd has no key files");
         const Result<void> allowed =
-            machine::check_administrator(auth, asker.by, "make the key file of a node");
-        if (!allowed) return answers_.error(asker, allowed.error());
-        audit_.answered(asker, "read the cluster's secret");
+            machine::check_administrator(auth, requester.by, "make the key file of a node");
+        if (!allowed) return answers_.error(requester, allowed.error());
+        audit_.answered(requester, "read the cluster's secret");
         result.cluster_secret = config_.keys->server_secret_key;
     }
-    answers_.large_reply(asker, who.is_root ? auth.bytes() : 0, wire::append_auth_reply, result);
+    answers_.large_reply(requester, who.is_root ? auth.bytes() : 0, wire::append_auth_reply, result);
 }
 
 }  // namespace kvbus::node

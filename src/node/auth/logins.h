@@ -30,8 +30,8 @@ class Logins {
     Logins(const Config& config, const Replica& replica, const Gate& gate, Answers& answers, Audit& audit);
 
     // The client must have a key. Reads calls these once the state is recent enough.
-    void answer(Instant now, const Asker& asker, const wire::LoginRequest& request);
-    void answer(const Asker& asker, const wire::AuthRequest& request);
+    void answer(Instant now, const Requester& requester, const wire::LoginRequest& request);
+    void answer(const Requester& requester, const wire::AuthRequest& request);
 
     // Errors: unauthenticated; unavailable when this node is behind the one that gave the token.
     [[nodiscard]] Result<CredentialId> bearer_of(std::string_view token);
@@ -51,10 +51,10 @@ class Logins {
     [[nodiscard]] bool is_sealed(std::string_view claim, std::string_view seal) const;
     void note_use(const machine::UseToken& token);
 
-    [[nodiscard]] Result<CredentialId> check_proof(Instant now, const Asker& asker,
+    [[nodiscard]] Result<CredentialId> check_proof(Instant now, const Requester& requester,
                                                    const wire::LoginRequest& request);
     [[nodiscard]] Result<CredentialId> check_gateway(CredentialId by, const std::string& name) const;
-    [[nodiscard]] wire::LoginReply recipe_for(const Asker& asker, const std::string& name) const;
+    [[nodiscard]] wire::LoginReply recipe_for(const Requester& requester, const std::string& name) const;
     [[nodiscard]] std::string seal_of(std::string_view purpose, std::string_view text) const;
 
     const Config& config_;

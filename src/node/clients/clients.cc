@@ -9,12 +9,12 @@
 namespace kvbus::node {
 
 // Listing visits all connections, so it runs at most once in an iteration.
-void Clients::serve(Instant now, const Asker& asker, const wire::ConnectionsRequest& request) {
-    if (request.to_close != 0) return close(asker, request.to_close);
+void Clients::serve(Instant now, const Requester& requester, const wire::ConnectionsRequest& request) {
+    if (request.to_close != 0) return close(requester, request.to_close);
     if (std::exchange(listed_, now) == now)
-        return answers_.overloaded(asker, "the member has just listed its connections; ask again");
+        return answers_.overloaded(requester, "the member has just listed its connections; ask again");
     const ConnectionList all = list(now);
-    answers_.large_reply(asker, all.connections.size() * sizeof(ClientConnection),
+    answers_.large_reply(requester, all.connections.size() * sizeof(ClientConnection),
                          wire::append_connections_reply, all);
 }
 
@@ -70,47 +70,48 @@ void Clients::add_api_clients(Instant now, std::vector<ClientConnection>& all) c
     }
 }
 
-void Clients::close(const Asker& asker, std::uint64_t id) {
+void Clients::close(const Requester& requester, std::uint64_t id) {
     const auto connection = static_cast<std::uint32_t>(id);
     const std::optional<std::string> of_api = api_clients_ ? api_clients_->close(id) : std::nullopt;
     const std::string address = of_api.value_or(port_.address_of(connection));
     if (!of_api && (id != connection || !port_.close(connection))) {
-        return answers_.error(asker, Code::name_not_found,
+        return answers_.error(requester, Code::name_not_found,
                               "member " + config_.name + " has no connection " + std::to_string(id) +
                                   "; 'kvctl client list' shows those that are open");
     }
-    audit_.answered(asker, "client close", address);
-    answers_.reply(asker, wire::append_connections_reply, ConnectionList{});
+    audit_.answered(requester, "client close", address);
+    answers_.reply(requester, wire::append_connections_reply, ConnectionList{});
 }
 
 // A program keeps its host and its user over all of its connections.
-std::string Clients::name_of(const Asker& asker) const {
-    if (asker.forwarded_by) return "another member";
-    std::string_view user = asker.is_anonymous ? "" : audit_.name_of(asker.by);
-    if (!asker.certificate.empty()) user = asker.certificate.view();
-    const std::string host(asker.host().empty() ? "this machine" : asker.host());
+std::string Clients::name_of(const Requester& requester) const {
+    if (requester.forwarded_by) return "another member";
+    std::string_view user = requester.is_anonymous ? "" : audit_.name_of(requester.by);
+    if (!requester.certificate.empty()) user = requester.certificate.view();
+    const std::string host(requester.host().empty() ? "this machine" : requester.host());
     return user.empty() ? host : std::string(user) + " at " + host;
 }
 
 // A watch asks again after each event, which says more about the writers than about its own client.
-void Clients::sample(Instant now, const Asker& asker, const wire::Request& request, std::size_t bytes) {
-    const bool is_watch = asker.type == wire::RequestType::watch;
-    load_.add_sample(now, name_of(asker), is_watch ? std::string_view{} : keys_of(request).key, bytes);
+void Clients::sample(Instant now, const Requester& requester, const wire::Request& request,
+                     std::size_t bytes) {
+    const bool is_watch = requester.type == wire::RequestType::watch;
+    load_.add_sample(now, name_of(requester), is_watch ? std::string_view{} : keys_of(request).key, bytes);
 }
 
 // A burst knows only the keys of its first request. Ranges and transactions are bursts of their own.
-void Clients::note_large_reply(const Asker& asker, std::size_t bytes) {
-    const Burst* burst = asker.ticket.burst();
+void Clients::note_large_reply(const Requester& requester, std::size_t bytes) {
+    const Burst* burst = requester.ticket.burst();
     if (burst != nullptr && burst->requests == 1)
-        load_.add_reply(settled_, name_of(asker), burst->keys.key, bytes);
+        load_.add_reply(settled_, name_of(requester), burst->keys.key, bytes);
 }
 
-void Clients::note_refusal(const Asker& asker, Refusal reason, std::string_view message) {
+void Clients::note_refusal(const Requester& requester, Refusal reason, std::string_view message) {
     // etcd's API repeats such a read, and counts it itself if the call fails.
-    if (reason == Refusal::reply_memory && asker.route.is_in_process) return;
+    if (reason == Refusal::reply_memory && requester.route.is_in_process) return;
     overload_.note_refusal(reason, [&] {
         const std::string request =
-            "a request (" + std::string(wire::name_of(asker.type)) + ") of " + name_of(asker);
+            "a request (" + std::string(wire::name_of(requester.type)) + ") of " + name_of(requester);
         return reason == Refusal::node_limit ? request + " with \"" + std::string(message) + '"' : request;
     });
 }

@@ -17,13 +17,14 @@ class Clients {
     Clients(const Config& config, Replies& port, Traffic& traffic, const Gate& gate, Audit& audit,
             Answers& answers)
         : config_(config), port_(port), traffic_(traffic), gate_(gate), audit_(audit), answers_(answers) {
-        answers_.on_load([this](const Asker& asker, std::size_t bytes) { note_large_reply(asker, bytes); },
-                         [this](const Asker& asker, Refusal reason, std::string_view message) {
-                             note_refusal(asker, reason, message);
-                         });
+        answers_.on_load(
+            [this](const Requester& requester, std::size_t bytes) { note_large_reply(requester, bytes); },
+            [this](const Requester& requester, Refusal reason, std::string_view message) {
+                note_refusal(requester, reason, message);
+            });
     }
 
-    void serve(Instant now, const Asker& asker, const wire::ConnectionsRequest& request);
+    void serve(Instant now, const Requester& requester, const wire::ConnectionsRequest& request);
     void set_api_clients(ApiClients* clients) { api_clients_ = clients; }
     [[nodiscard]] std::size_t api_connections() const { return api_clients_ ? api_clients_->count() : 0; }
 
@@ -31,8 +32,9 @@ class Clients {
         if (api_clients_ != nullptr) api_clients_->note_user(api_connection, audit_.name_of(by));
     }
 
-    void note_request(Instant now, const Asker& asker, const wire::Request& request, std::size_t bytes) {
-        if (load_.is_sample()) sample(now, asker, request, bytes);
+    void note_request(Instant now, const Requester& requester, const wire::Request& request,
+                      std::size_t bytes) {
+        if (load_.is_sample()) sample(now, requester, request, bytes);
     }
     [[nodiscard]] OverloadLog& overload() { return overload_; }
     void add_overload_figures(wire::NodeStatus& status) const;
@@ -48,11 +50,11 @@ class Clients {
   private:
     [[nodiscard]] ConnectionList list(Instant now) const;
     void add_api_clients(Instant now, std::vector<ClientConnection>& all) const;
-    void close(const Asker& asker, std::uint64_t id);
-    [[nodiscard]] std::string name_of(const Asker& asker) const;
-    void sample(Instant now, const Asker& asker, const wire::Request& request, std::size_t bytes);
-    void note_large_reply(const Asker& asker, std::size_t bytes);
-    void note_refusal(const Asker& asker, Refusal reason, std::string_view message);
+    void close(const Requester& requester, std::uint64_t id);
+    [[nodiscard]] std::string name_of(const Requester& requester) const;
+    void sample(Instant now, const Requester& requester, const wire::Request& request, std::size_t bytes);
+    void note_large_reply(const Requester& requester, std::size_t bytes);
+    void note_refusal(const Requester& requester, Refusal reason, std::string_view message);
     void log_slow(Instant now, const Burst& burst, Duration took);
 
     const Config& config_;

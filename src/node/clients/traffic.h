@@ -1,6 +1,6 @@
 // Tracks the requests in flight and their latencies. Owned by the loop thread.
 //
-// Consecutive requests of one type in a frame form a *burst*, unless they may visit many keys. Each Asker
+// Consecutive requests of one type in a frame form a *burst*, unless they may visit many keys. Each Requester
 // holds a Ticket, a counted reference to its burst. The burst ends with its last ticket, and all its requests
 // get that latency, so no request has to read the clock.
 #pragma once

@@ -37,13 +37,13 @@ DiskHistory::DiskHistory(const Config& config, Replica& replica, const LoggedRes
     durable_end_ = recorder_->submitted().revision;
 }
 
-void DiskHistory::serve(const Asker& asker, const wire::DiskHistoryRequest& request) {
-    Waiting waiting{asker, {request.key, request.range_end}, request.from, request.reads};
+void DiskHistory::serve(const Requester& requester, const wire::DiskHistoryRequest& request) {
+    Waiting waiting{requester, {request.key, request.range_end}, request.from, request.reads};
     if (const Result<void> allowed = check_permission(waiting); !allowed)
-        return answers_.error(asker, allowed.error());
-    if (store_ == nullptr) return answers_.error(asker, Code::unsupported, "it keeps no history on disk");
+        return answers_.error(requester, allowed.error());
+    if (store_ == nullptr) return answers_.error(requester, Code::unsupported, "it keeps no history on disk");
     if (const auto gap = forbidden_part(waiting, std::min(request.last, machine::revision_max)))
-        return answers_.reply(asker, wire::append_disk_history_reply, *gap);
+        return answers_.reply(requester, wire::append_disk_history_reply, *gap);
     wire::DiskHistoryRequest stored = request;
     if (recorder_) {
         if (request.last >= recorder_->submitted().revision) recorder_->flush(replica_.machine);
@@ -51,7 +51,7 @@ void DiskHistory::serve(const Asker& asker, const wire::DiskHistoryRequest& requ
         const Revision end = recorder_->submitted().revision;
         if (request.from >= end)
             return answers_.reply(
-                asker, wire::append_disk_history_reply,
+                requester, wire::append_disk_history_reply,
                 wire::DiskHistoryReply{.next = request.from, .next_offset = request.offset});
         stored.last = std::min(request.last, Revision{end.value - 1});
     }
@@ -59,23 +59,23 @@ void DiskHistory::serve(const Asker& asker, const wire::DiskHistoryRequest& requ
     ask(std::move(waiting), std::move(stored));
 }
 
-void DiskHistory::serve(Instant now, const Asker& asker, const wire::TimelineRequest& request,
+void DiskHistory::serve(Instant now, const Requester& requester, const wire::TimelineRequest& request,
                         bool has_caught_up) {
-    if (store_ == nullptr) return answers_.reply(asker, wire::append_timeline_reply, wire::Timeline{});
+    if (store_ == nullptr) return answers_.reply(requester, wire::append_timeline_reply, wire::Timeline{});
     flush();
-    if (request.from) return ask({asker}, TimesFrom{request.from});
+    if (request.from) return ask({requester}, TimesFrom{request.from});
     const auto present = store_->time_of_day(), time = present - std::clamp(request.age, {}, present);
-    ask({.asker = asker,
+    ask({.requester = requester,
          .time = time,
          .newest = has_caught_up ? replica_.machine.revision() : Revision{},
          .step = recorder_ ? recorder_->step_since(now) : std::chrono::milliseconds{}},
         TimesAround{time});
 }
 
-void DiskHistory::serve(const Asker& asker, const wire::EraseDiskHistoryRequest& /*request*/) {
-    if (store_ == nullptr) return answers_.reply(asker, wire::append_status_reply, status_());
+void DiskHistory::serve(const Requester& requester, const wire::EraseDiskHistoryRequest& /*request*/) {
+    if (store_ == nullptr) return answers_.reply(requester, wire::append_status_reply, status_());
     if (recorder_ && waiting_.size() < history_queries_max) recorder_->skip_all(replica_.machine);
-    ask({asker}, EraseBefore{Revision{replica_.machine.revision().value + 1}});
+    ask({requester}, EraseBefore{Revision{replica_.machine.revision().value + 1}});
 }
 
 void DiskHistory::on_request(NodeId from, const wire::HistoryRequest& request) {
@@ -137,9 +137,9 @@ void DiskHistory::make_durable(Revision through) {
 }
 
 Result<void> DiskHistory::check_permission(const Waiting& waiting) const {
-    if (!waiting.asker.by) return {};
+    if (!waiting.requester.by) return {};
     return restrictions_.check_both([&](const machine::Auth& auth) {
-        return machine::check_access(auth, waiting.asker.by, Access::read, waiting.keys.view());
+        return machine::check_access(auth, waiting.requester.by, Access::read, waiting.keys.view());
     });
 }
 
@@ -149,7 +149,7 @@ std::optional<wire::DiskHistoryReply> DiskHistory::forbidden_part(const Waiting&
                                                                   Revision last) const {
     const machine::Privacy& privacy = replica_.machine.privacy();
     const Revision withheld = machine::withheld_through(privacy.grants, replica_.machine.auth(),
-                                                        waiting.asker.by, waiting.keys.view());
+                                                        waiting.requester.by, waiting.keys.view());
     const Revision through = std::max(withheld, privacy.erasures.through_of_all_keys());
     if (!through || waiting.from > through) return std::nullopt;
     return wire::DiskHistoryReply{.next = Revision{std::min(through, last).value + 1},
@@ -183,26 +183,26 @@ void DiskHistory::ask_for_self(std::optional<HistoryQuery> query) {
 
 void DiskHistory::ask(Waiting waiting, HistoryQuery query) {
     if (waiting_.size() >= history_queries_max)
-        return answers_.overloaded(waiting.asker, "too many reads wait for the history on disk");
+        return answers_.overloaded(waiting.requester, "too many reads wait for the history on disk");
     waiting_.push_back(std::move(waiting));
     store_->ask(std::move(query));
 }
 
 void DiskHistory::answer(Instant now, const Waiting& waiting, HistoryAnswer answer) {
-    const Asker& asker = waiting.asker;
-    if (!answer) return answers_.error(asker, answer.error());
+    const Requester& requester = waiting.requester;
+    if (!answer) return answers_.error(requester, answer.error());
     const Overloaded send{
         [&](wire::DiskHistoryReply& stored) {
             if (const Result<void> allowed = check_permission(waiting); !allowed)
-                return answers_.error(asker, allowed.error());
+                return answers_.error(requester, allowed.error());
             const wire::DiskHistoryReply reply = without_erased(waiting, std::move(stored));
-            answers_.large_reply(asker, reply_bytes_of(reply), wire::append_disk_history_reply, reply);
+            answers_.large_reply(requester, reply_bytes_of(reply), wire::append_disk_history_reply, reply);
         },
         [&](const std::vector<wire::TimeSpan>& spans) {
-            answers_.large_reply(asker, spans.size() * sizeof(wire::RevisionSpan),
+            answers_.large_reply(requester, spans.size() * sizeof(wire::RevisionSpan),
                                  wire::append_timeline_reply, timeline_of(waiting, spans));
         },
-        [&](std::monostate /*erased*/) { answers_.reply(asker, wire::append_status_reply, status_()); },
+        [&](std::monostate /*erased*/) { answers_.reply(requester, wire::append_status_reply, status_()); },
         [&](wire::HistoryPiece& piece) { peers_.send(waiting.peer, std::move(piece), Lane::bulk); },
         [&](const std::vector<wire::MissingHistory>& missing) { copier_.on_missing(now, missing); },
         [&](SyncFiles) { durable_end_ = std::exchange(syncing_end_, {}); },

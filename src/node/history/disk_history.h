@@ -23,9 +23,10 @@ class DiskHistory {
     DiskHistory(const Config& config, Replica& replica, const LoggedRestrictions& restrictions,
                 const Members& members, Peers& peers, Answers& answers, StatusSource status);
 
-    void serve(const Asker& asker, const wire::DiskHistoryRequest& request);
-    void serve(Instant now, const Asker& asker, const wire::TimelineRequest& request, bool has_caught_up);
-    void serve(const Asker& asker, const wire::EraseDiskHistoryRequest& request);
+    void serve(const Requester& requester, const wire::DiskHistoryRequest& request);
+    void serve(Instant now, const Requester& requester, const wire::TimelineRequest& request,
+               bool has_caught_up);
+    void serve(const Requester& requester, const wire::EraseDiskHistoryRequest& request);
 
     void on_request(NodeId from, const wire::HistoryRequest& request);
     void on_piece(Instant now, NodeId from, wire::HistoryPiece piece);
@@ -46,7 +47,7 @@ class DiskHistory {
 
   private:
     struct Waiting {
-        Asker asker{};
+        Requester requester{};
         machine::OwnedSpan keys{};
         Revision from{};  // `from` and `reads` apply to a DiskHistoryRequest only.
         machine::Level reads{};

@@ -7,7 +7,7 @@
 namespace kvbus::node {
 
 void LeaseTimes::ask_leader(Instant now, Waiting waiting) {
-    if (!answers_.admit_request(waiting.asker, 0)) return;
+    if (!answers_.admit_request(waiting.requester, 0)) return;
     sometimes(Sometimes::lease_time_asked_of_leader);
     send(now, next_id_, waiting);
     waiting_.emplace(next_id_++, std::move(waiting));
@@ -22,7 +22,7 @@ void LeaseTimes::send(Instant now, std::uint64_t id, Waiting& waiting) {
 std::optional<LeaseTimes::Waiting> LeaseTimes::take(const wire::LeaseTimeReply& reply) {
     auto found = waiting_.extract(reply.id);
     if (!found) return std::nullopt;
-    answers_.release(found.mapped().asker, 0);
+    answers_.release(found.mapped().requester, 0);
     return std::move(found.mapped());
 }
 
@@ -33,7 +33,7 @@ std::vector<LeaseTimes::Waiting> LeaseTimes::take_overdue(Instant now) {
         Waiting& waiting = current->second;
         const auto lease = replica_.machine.lease(waiting.request.lease, false);
         if (now >= waiting.deadline || replica_.leads() || !lease || !lease->is_delegated) {
-            answers_.release(waiting.asker, 0);
+            answers_.release(waiting.requester, 0);
             overdue.push_back(std::move(waiting_.extract(current).mapped()));
         } else if (now - waiting.asked >= config_.resend_interval()) {
             send(now, current->first, waiting);

@@ -26,7 +26,7 @@ class LeaseTimes {
           next_id_(config.session.value >> 1) {}
 
     struct Waiting {
-        Asker asker;
+        Requester requester;
         Instant deadline;
         wire::LeaseStatusRequest request;
         Instant asked{};

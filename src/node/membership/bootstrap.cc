@@ -40,10 +40,10 @@ bool Bootstrap::needs_cluster(const wire::Request& request) {
            !std::holds_alternative<wire::ConnectionsRequest>(request.body);
 }
 
-void Bootstrap::defer(Instant now, Asker asker, Instant deadline, std::string_view encoded_request) {
-    if (!answers_.admit_request(asker, encoded_request.size())) return;
+void Bootstrap::defer(Instant now, Requester requester, Instant deadline, std::string_view encoded_request) {
+    if (!answers_.admit_request(requester, encoded_request.size())) return;
     const Instant release_at = needs_higher_level(encoded_request) ? deadline : now + (deadline - now) / 2;
-    deferred_.push_back({std::move(asker), release_at, deadline, std::string(encoded_request)});
+    deferred_.push_back({std::move(requester), release_at, deadline, std::string(encoded_request)});
 }
 
 bool Bootstrap::has_final_level(Instant now) const {
@@ -70,17 +70,17 @@ void Bootstrap::turn(Instant now, const Cancellations& cancelled, const Serve& s
     if (is_complete_ && misses_member) warn_of_absent_members(now);
 
     for (Deferred& entry : std::exchange(deferred_, {})) {
-        if (cancelled.contains(entry.asker)) {
-            answers_.release(entry.asker, entry.request.size());
+        if (cancelled.contains(entry.requester)) {
+            answers_.release(entry.requester, entry.request.size());
         } else if (now >= entry.deadline) {
-            answers_.release(entry.asker, entry.request.size());
-            answers_.error(entry.asker, Code::unavailable,
+            answers_.release(entry.requester, entry.request.size());
+            answers_.error(entry.requester, Code::unavailable,
                            replica_.role.leader ? "the new cluster is still starting; nothing was applied"
                                                 : "there is no leader; nothing was applied");
         } else if (is_complete_ || (misses_member && now >= entry.release_at)) {
-            answers_.release(entry.asker, entry.request.size());
+            answers_.release(entry.requester, entry.request.size());
             auto decoded = wire::RequestReader(entry.request).next();
-            serve(std::move(entry.asker), entry.deadline, std::get<wire::Request>(decoded));
+            serve(std::move(entry.requester), entry.deadline, std::get<wire::Request>(decoded));
         } else {
             deferred_.push_back(std::move(entry));
         }

@@ -28,16 +28,16 @@ class Bootstrap {
     [[nodiscard]] bool must_defer(const wire::Request& request) const {
         return !is_complete_ && needs_cluster(request);
     }
-    void defer(Instant now, Asker asker, Instant deadline, std::string_view encoded_request);
+    void defer(Instant now, Requester requester, Instant deadline, std::string_view encoded_request);
 
     // Passes the requests that wait no longer to `serve`, in their order of arrival.
-    using Serve = std::function<void(Asker, Instant deadline, wire::Request&)>;
+    using Serve = std::function<void(Requester, Instant deadline, wire::Request&)>;
     void turn(Instant now, const Cancellations& cancelled, const Serve& serve);
     [[nodiscard]] Instant deadline() const;
 
   private:
     struct Deferred {
-        Asker asker;
+        Requester requester;
         Instant release_at;  // Applies only while a member is absent.
         Instant deadline;
         std::string request;

@@ -35,13 +35,14 @@ StandingOf standing_by(const raft::Status& status, const Followers& followers, c
 
 }  // namespace
 
-void MemberChanges::serve(const Asker& asker, Instant deadline, const MemberChange& change,
+void MemberChanges::serve(const Requester& requester, Instant deadline, const MemberChange& change,
                           const wire::MemberRules& rules) {
     if (pending_.size() >= pending_max)
-        return answers_.error(asker, Code::overloaded, "too many changes of members wait; try again later");
-    Pending& pending = pending_.emplace_back(Pending{asker, deadline, change, rules, next_id_++});
+        return answers_.error(requester, Code::overloaded,
+                              "too many changes of members wait; try again later");
+    Pending& pending = pending_.emplace_back(Pending{requester, deadline, change, rules, next_id_++});
     // The member that was asked decides, since it waits for the chosen member to lead.
-    if (change.kind == MemberChangeKind::lead && !asker.forwarded_by &&
+    if (change.kind == MemberChangeKind::lead && !requester.forwarded_by &&
         membership_.members().is_witness(change.member))
         pending.change.member = successor_in_place_of(change.member);
 }
@@ -56,7 +57,7 @@ NodeId MemberChanges::successor_in_place_of(NodeId witness) const {
 // The sender repeats the change until it has a reply, so a full queue may drop it.
 void MemberChanges::on_forwarded_change(Instant now, NodeId from, const wire::ForwardedChange& forwarded) {
     const auto is_known = [&](const Pending& pending) {
-        return pending.asker.forwarded_by == from && pending.asker.id == forwarded.id;
+        return pending.requester.forwarded_by == from && pending.requester.id == forwarded.id;
     };
     if (pending_.size() >= pending_max || std::ranges::any_of(pending_, is_known)) return;
     serve({.forwarded_by = from,
@@ -124,7 +125,7 @@ void MemberChanges::try_change(Instant now, Pending& pending) {
     }
     if (replica_.leads()) {
         Result<void> tried =
-            machine::check_root(replica_.machine.auth(), pending.asker.by, "change the members");
+            machine::check_root(replica_.machine.auth(), pending.requester.by, "change the members");
         if (tried)
             tried = pending.change.kind == MemberChangeKind::lead ? hand_over(now, pending)
                                                                   : reconfigure(now, pending);
@@ -134,14 +135,15 @@ void MemberChanges::try_change(Instant now, Pending& pending) {
         return;
     }
     pending.next_try = now + (replica_.role.leader ? ask_leader_again_after : try_again_after);
-    if (!replica_.role.leader || pending.asker.forwarded_by) return;
+    if (!replica_.role.leader || pending.requester.forwarded_by) return;
     const auto left = std::max<std::int64_t>(1, to_milliseconds(pending.deadline - now));
     pending.stage = Stage::at_leader;
     pending.obstacle = {Code::timeout,
                         "the change of members is not complete yet, and goes on if the leader took it up; "
                         "'kvctl member list' shows how far it is"};
-    peers_.send(replica_.role.leader, wire::ForwardedChange{pending.id, static_cast<std::uint32_t>(left),
-                                                            pending.change, pending.asker.by, pending.rules});
+    peers_.send(replica_.role.leader,
+                wire::ForwardedChange{pending.id, static_cast<std::uint32_t>(left), pending.change,
+                                      pending.requester.by, pending.rules});
 }
 
 // Whether the obstacle may go away by itself. A voter that has just started greets the others and serves its
@@ -222,15 +224,16 @@ void MemberChanges::answer(Instant now) {
         if (!result) return false;
         if (pending.has_led && pending.change.member == config_.self && replica_.leads())
             preferred_leader_.keep_this_term();
-        const Asker& asker = pending.asker;
-        if (config_.has_users() && !asker.forwarded_by) audit_.answered(asker, pending.change, result->code);
-        if (asker.forwarded_by) {
-            peers_.send(asker.forwarded_by,
-                        wire::ChangeReply{asker.id, result->code, result->message, replica_.applied.index});
+        const Requester& requester = pending.requester;
+        if (config_.has_users() && !requester.forwarded_by)
+            audit_.answered(requester, pending.change, result->code);
+        if (requester.forwarded_by) {
+            peers_.send(requester.forwarded_by, wire::ChangeReply{requester.id, result->code, result->message,
+                                                                  replica_.applied.index});
         } else if (result->code == Code::ok) {
-            membership_.serve(asker);
+            membership_.serve(requester);
         } else {
-            answers_.error(asker, *result);
+            answers_.error(requester, *result);
         }
         return true;
     });
@@ -241,7 +244,7 @@ std::optional<Error> MemberChanges::result_of(Instant now, const Pending& pendin
     const bool leads_now = pending.has_led && replica_.role.leader == pending.change.member;
     if (is_superseded(pending)) return Error{Code::ok, {}};
     // The new leader must get the request too, so that it keeps its leadership (preferred_leader.h).
-    if (leads_now && !replica_.leads() && pending.asker.forwarded_by && now < pending.deadline)
+    if (leads_now && !replica_.leads() && pending.requester.forwarded_by && now < pending.deadline)
         return Error{Code::unavailable, "the member leads now, and has not confirmed that yet"};
     const bool is_done = pending.stage == Stage::in_log && replica_.applied.index >= pending.index &&
                          replica_.core.applied_membership().outgoing.empty();

@@ -27,7 +27,7 @@ class MemberChanges {
           answers_(answers),
           audit_(audit) {}
 
-    void serve(const Asker& asker, Instant deadline, const MemberChange& change,
+    void serve(const Requester& requester, Instant deadline, const MemberChange& change,
                const wire::MemberRules& rules);
     void on_forwarded_change(Instant now, NodeId from, const wire::ForwardedChange& forwarded);
     void on_change_reply(Instant now, const wire::ChangeReply& reply);
@@ -44,7 +44,7 @@ class MemberChanges {
         in_log      // The change is complete once `index` is applied.
     };
     struct Pending {
-        Asker asker;
+        Requester requester;
         Instant deadline;
         MemberChange change;
         wire::MemberRules rules;

@@ -41,17 +41,17 @@ Membership::Membership(const Config& config, const Replica& replica, const Gate&
     connect();
 }
 
-void Membership::serve(const Asker& asker) const {
+void Membership::serve(const Requester& requester) const {
     std::vector<Member> members = members_.list();
-    if (is_removed_ && asker.type == wire::RequestType::member_change)
+    if (is_removed_ && requester.type == wire::RequestType::member_change)
         std::erase_if(members, [&](const Member& member) { return member.id == config_.self; });
     std::vector<std::string> cluster_keys;
     if (follows_etcd(config_.form)) {
         for (Member& member : members) {
             member.client_url.clear();  // A client reaches only the node on its own machine.
-            if (!asker.route.is_in_process) member.peer_url = wire::primary_url_in(member.peer_url);
+            if (!requester.route.is_in_process) member.peer_url = wire::primary_url_in(member.peer_url);
         }
-    } else if (!asker.route.key().empty()) {
+    } else if (!requester.route.key().empty()) {
         cluster_keys = replica_.machine.auth().state().cluster_keys;
     } else if (config_.keys) {
         for (Member& member : members) {
@@ -66,7 +66,7 @@ void Membership::serve(const Asker& asker) const {
             witnesses.push_back({member.id, member.name, member.peer_url, "", member.learner});
         return members_.is_witness(member.id);
     });
-    answers_.reply(asker, wire::append_members_reply, members, as_of_, cluster_keys,
+    answers_.reply(requester, wire::append_members_reply, members, as_of_, cluster_keys,
                    config_.request_bytes_max, witnesses);
 }
 

@@ -24,7 +24,7 @@ class Membership {
     Membership(const Config& config, const Replica& replica, const Gate& gate, Logins& logins,
                const Alarms& alarms, Peers& peers, const Ports& ports, Answers& answers);
 
-    void serve(const Asker& asker) const;  // Replies with the member list.
+    void serve(const Requester& requester) const;  // Replies with the member list.
     void subscribe(const Route& route) { subscribers_.add(route); }
 
     // If the sender was removed, notifies it and returns true. The caller then drops the frame.

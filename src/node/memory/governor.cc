@@ -150,20 +150,20 @@ bool MemoryGovernor::should_sweep() const {
     return !is_near_quota || !machine.has_release_backlog();
 }
 
-void MemoryGovernor::serve_defragment(Asker asker, Instant deadline) {
-    if (answers_.admit_request(asker, 0)) waiting_.push_back({std::move(asker), deadline});
+void MemoryGovernor::serve_defragment(Requester requester, Instant deadline) {
+    if (answers_.admit_request(requester, 0)) waiting_.push_back({std::move(requester), deadline});
 }
 
-std::vector<Asker> MemoryGovernor::take_defragmented(Instant now) {
-    std::vector<Asker> done;
+std::vector<Requester> MemoryGovernor::take_defragmented(Instant now) {
+    std::vector<Requester> done;
     if (waiting_.empty()) return done;
     const bool awaits_entries = replica_.role.leader && replica_.machine.has_release_backlog();
     const bool is_done = !awaits_entries && replica_.machine.hole_bytes() == 0;
     if (is_done && config_.process_memory) config_.process_memory->return_freed();
     std::erase_if(waiting_, [&](const Waiting& request) {
         if (is_done) {
-            answers_.release(request.asker, request.bytes);
-            done.push_back(request.asker);
+            answers_.release(request.requester, request.bytes);
+            done.push_back(request.requester);
         } else if (now >= request.deadline) {
             answers_.fail(
                 request, Code::timeout,

@@ -32,9 +32,9 @@ class MemoryGovernor {
     [[nodiscard]] bool turn(Instant now);  // Returns true if state_bytes_max() may have changed.
     [[nodiscard]] Instant deadline() const;
 
-    void serve_defragment(Asker asker, Instant deadline);
+    void serve_defragment(Requester requester, Instant deadline);
     // Returns the completed requests, which the caller answers.
-    [[nodiscard]] std::vector<Asker> take_defragmented(Instant now);
+    [[nodiscard]] std::vector<Requester> take_defragmented(Instant now);
 
     // The size of the state above which this node needs history to be compacted; 0: no limit.
     [[nodiscard]] std::uint64_t state_bytes_max(bool is_catching_up) const;
@@ -45,7 +45,7 @@ class MemoryGovernor {
 
   private:
     struct Waiting {
-        Asker asker;
+        Requester requester;
         Instant deadline;
         std::size_t bytes = 0;
     };

@@ -30,14 +30,14 @@ EpochSpan epoch_at(const std::vector<wire::Epoch>& epochs, Index index, Index ap
 
 }  // namespace
 
-void LogReader::serve(Instant now, const Asker& asker, const wire::LogRequest& request) {
-    const Waiting reader{asker, request.after};
+void LogReader::serve(Instant now, const Requester& requester, const wire::LogRequest& request) {
+    const Waiting reader{requester, request.after};
     const Index first = request.after.index + 1, applied = replica_.applied.index;
     if (!request.after.index || request.after.index >= applied) return answer(now, reader, {});
     std::vector<raft::Entry> entries = replica_.core.entries_in_memory(first, wire::archive_batch_bytes);
     if (!entries.empty()) return answer(now, reader, std::move(entries));
     if (waiting_.size() == log_readers_max)
-        return answers_.overloaded(asker, "too many read the log of this member; try again later");
+        return answers_.overloaded(requester, "too many read the log of this member; try again later");
     waiting_.push_back(reader);
     disk_.fetch({.follower = {}, .first = first, .last = applied, .bytes_max = wire::archive_batch_bytes});
 }
@@ -46,7 +46,7 @@ void LogReader::fetched(Instant now, const raft::LogFetch& fetch, const std::vec
     std::erase_if(waiting_, [&](const Waiting& reader) {
         if (reader.after.index + 1 != fetch.first) return false;
         if (entries.empty()) {
-            answers_.error(reader.asker, Code::compacted,
+            answers_.error(reader.requester, Code::compacted,
                            "the log no longer has entry " + std::to_string(fetch.first.value));
         } else {
             answer(now, reader, entries);
@@ -59,10 +59,10 @@ void LogReader::answer(Instant now, const Waiting& reader, std::vector<raft::Ent
     const std::vector<wire::Epoch> epochs = wire::epochs_of(replica_.core.applied_membership());
     const Index applied = replica_.applied.index, after = reader.after.index;
     if (epochs.empty())
-        return answers_.error(reader.asker, Code::unavailable, "the cluster is being founded");
+        return answers_.error(reader.requester, Code::unavailable, "the cluster is being founded");
     if (after && (after > applied || epoch_at(epochs, after, applied).id != reader.after.epoch))
         return answers_.error(
-            reader.asker, Code::compacted,
+            reader.requester, Code::compacted,
             "entry " + std::to_string(after.value) +
                 " of the copy is not in the cluster's history, as after a start from old disks");
 
@@ -76,7 +76,7 @@ void LogReader::answer(Instant now, const Waiting& reader, std::vector<raft::Ent
     for (const raft::Entry& entry : entries)
         bytes += entry.data.size();
     using std::chrono::floor, std::chrono::milliseconds;
-    answers_.large_reply(reader.asker, bytes, wire::append_log_reply,
+    answers_.large_reply(reader.requester, bytes, wire::append_log_reply,
                          wire::LogPiece{.founding = epochs.front().id,
                                         .epoch = epoch.id,
                                         .is_complete = is_complete,

@@ -16,14 +16,14 @@ class LogReader {
     LogReader(const Replica& replica, Disk& disk, Answers& answers, Instant now)
         : replica_(replica), disk_(disk), answers_(answers), last_change_(now) {}
 
-    void serve(Instant now, const Asker& asker, const wire::LogRequest& request);
+    void serve(Instant now, const Requester& requester, const wire::LogRequest& request);
     // A fetch that names no follower is one of this reader's.
     void fetched(Instant now, const raft::LogFetch& fetch, const std::vector<raft::Entry>& entries);
     void state_changed(Instant now) { last_change_ = now; }
 
   private:
     struct Waiting {
-        Asker asker;
+        Requester requester;
         wire::LogPlace after;
     };
     void answer(Instant now, const Waiting& reader, std::vector<raft::Entry> entries);

@@ -7,20 +7,21 @@
 
 namespace kvbus::node {
 
-void Reads::begin_watch(const Asker& asker, Instant deadline, const wire::WatchRequest& watch) {
+void Reads::begin_watch(const Requester& requester, Instant deadline, const wire::WatchRequest& watch) {
     const Revision now = replica_.machine.revision();
     if (Watches::is_ahead(watch, now)) {
-        answers_.error(asker, Code::future_revision,
+        answers_.error(requester, Code::future_revision,
                        "from: " + std::to_string(watch.from.value) +
                            " is not reached yet, nor can it have been told; the store is at " +
                            std::to_string(now.value));
     } else if (!watch.from) {
-        if (!watches_.can_admit(asker, watch)) return answers_.overloaded(asker, wire::watch_limit_message);
-        if (answers_.admit_reply(asker)) watches_.begin_after(now, asker, answers_);
+        if (!watches_.can_admit(requester, watch))
+            return answers_.overloaded(requester, wire::watch_limit_message);
+        if (answers_.admit_reply(requester)) watches_.begin_after(now, requester, answers_);
     } else if (watch.from <= replica_.machine.compacted() && !watch.resumes && watch.offset == 0) {
-        Watches::refuse_as_compacted(asker, watch.from, replica_.machine.compacted(), answers_);
-    } else if (!watches_.add(asker, deadline, watch)) {
-        answers_.overloaded(asker, wire::watch_limit_message);
+        Watches::refuse_as_compacted(requester, watch.from, replica_.machine.compacted(), answers_);
+    } else if (!watches_.add(requester, deadline, watch)) {
+        answers_.overloaded(requester, wire::watch_limit_message);
     }
     replica_.machine.retain_events_from(watches_.oldest_needed());
 }

@@ -25,8 +25,8 @@ bool key_exists(const machine::Machine& machine, const machine::CampaignAnswer& 
 
 }  // namespace
 
-void LockQueues::add(Asker asker, Instant deadline, machine::Outcome outcome) {
-    const auto waiter = waiters_.insert(waiters_.end(), Waiter{std::move(asker), std::move(outcome)});
+void LockQueues::add(Requester requester, Instant deadline, machine::Outcome outcome) {
+    const auto waiter = waiters_.insert(waiters_.end(), Waiter{std::move(requester), std::move(outcome)});
     waiter->by_deadline = by_deadline_.emplace(deadline, waiter);
     arrived_.push_back(waiter);
 }
@@ -93,12 +93,12 @@ void LockQueues::answer(Instant now, const machine::Machine& machine, Answers& a
     while (!by_deadline_.empty() && by_deadline_.begin()->first <= now) {
         const auto waiter = by_deadline_.begin()->second;
         if (waiter->queue == nullptr) {
-            answers.error(waiter->asker, Code::outcome_unknown,
+            answers.error(waiter->requester, Code::outcome_unknown,
                           "name: this member is behind the leader, and cannot tell who is first in the line; "
                           "campaign again");
         } else {
             sometimes(Sometimes::place_in_line_timed_out);
-            answers.error(waiter->asker, Code::not_first,
+            answers.error(waiter->requester, Code::not_first,
                           "name: others are before " + waiter->place().key +
                               " in the line, which keeps its place; campaign again to go on waiting");
         }
@@ -108,12 +108,12 @@ void LockQueues::answer(Instant now, const machine::Machine& machine, Answers& a
 
 void LockQueues::enter(Waiters::iterator waiter, const machine::Machine& machine, Answers& answers) {
     const machine::CampaignAnswer& place = waiter->place();
-    if (waiter->asker.by) {
+    if (waiter->requester.by) {
         const machine::LineRange line = machine::range_of_line(queue_of(place.key));
-        const auto allowed = machine::check_access(machine.auth(), waiter->asker.by, Access::read_write,
+        const auto allowed = machine::check_access(machine.auth(), waiter->requester.by, Access::read_write,
                                                    {line.key, line.range_end});
         if (!allowed) {
-            answers.error(waiter->asker, allowed.error());
+            answers.error(waiter->requester, allowed.error());
             return forget(waiter);
         }
     }
@@ -142,14 +142,14 @@ void LockQueues::win_first(Queue& queue, Answers& answers) {
     for (auto waiting = winning.first; waiting != winning.second; ++waiting)
         winners.push_back(waiting->second);
     for (const auto winner : winners) {
-        answers.outcome(winner->asker, winner->outcome);
+        answers.outcome(winner->requester, winner->outcome);
         forget(winner);  // The last call may destroy the queue.
     }
 }
 
 void LockQueues::lose(Waiters::iterator waiter, Answers& answers) {
     sometimes(Sometimes::place_in_line_lost);
-    answers.error(waiter->asker, Code::place_lost,
+    answers.error(waiter->requester, Code::place_lost,
                   "name: the key " + waiter->place().key +
                       " is gone: its lease ended, or it was removed; campaign anew, with a lease that lives");
     forget(waiter);
@@ -179,7 +179,7 @@ void LockQueues::drop_if_empty(Queue& queue) {
 
 void LockQueues::refuse_all(const Error& error, Answers& answers) {
     for (const Waiter& waiter : waiters_)
-        answers.error(waiter.asker, error);
+        answers.error(waiter.requester, error);
     *this = LockQueues(requests_max_);
 }
 

@@ -27,7 +27,7 @@ class LockQueues {
     [[nodiscard]] bool can_admit() const { return waiters_.size() < requests_max_; }
 
     // `outcome` is a successful campaign. It may come from the leader, and so be ahead of the local state.
-    void add(Asker asker, Instant deadline, machine::Outcome outcome);
+    void add(Requester requester, Instant deadline, machine::Outcome outcome);
 
     void on_change(const machine::Event& event);
     void on_gap(const machine::Gap& gap);
@@ -57,7 +57,7 @@ class LockQueues {
     // The map is ordered, so that the order of replies is deterministic.
     using Queues = std::map<std::string, Queue, std::less<>>;
     struct Waiter {
-        Asker asker;
+        Requester requester;
         machine::Outcome outcome;
         Deadlines::iterator by_deadline{};
         Queue* queue = nullptr;  // Null if the outcome is not applied here yet, or the key is deleted.

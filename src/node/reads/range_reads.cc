@@ -60,24 +60,24 @@ bool asks_for_sizes(const wire::RangeRequest& request) {
     return sizes;
 }
 
-std::string hold_name(const Asker& asker, const wire::RangePaging& paging) {
-    return std::to_string(paging.hold) + ' ' + std::string(asker.route.address.view());
+std::string hold_name(const Requester& requester, const wire::RangePaging& paging) {
+    return std::to_string(paging.hold) + ' ' + std::string(requester.route.address.view());
 }
 
 }  // namespace
 
-void RangeReads::serve_hold(Instant now, const Asker& asker, const wire::RangePaging& paging) {
+void RangeReads::serve_hold(Instant now, const Requester& requester, const wire::RangePaging& paging) {
     if (paging.ends_hold) {
-        machine_.holds().end(hold_name(asker, paging));
+        machine_.holds().end(hold_name(requester, paging));
     } else {
-        renew_hold(now, asker, paging);
+        renew_hold(now, requester, paging);
     }
-    answers_.reply(asker, wire::append_range_reply, machine::RangeResult{}, false);
+    answers_.reply(requester, wire::append_range_reply, machine::RangeResult{}, false);
 }
 
-void RangeReads::renew_hold(Instant now, const Asker& asker, const wire::RangePaging& paging) {
+void RangeReads::renew_hold(Instant now, const Requester& requester, const wire::RangePaging& paging) {
     if (paging.hold == 0) return;
-    const std::string name = hold_name(asker, paging);
+    const std::string name = hold_name(requester, paging);
     // "The current revision" means that of the hold's first request.
     const Revision first = paging.hold_first || machine_.holds().contains(name)
                                ? std::min(machine_.revision(), paging.hold_first)
@@ -85,28 +85,29 @@ void RangeReads::renew_hold(Instant now, const Asker& asker, const wire::RangePa
     const machine::HoldScope scope{{paging.hold_key, paging.hold_range_end},
                                    first,
                                    paging.hold_last ? paging.hold_last : machine::revision_max,
-                                   asker.by};
+                                   requester.by};
     machine_.holds().hold(name, scope, machine_.compacted(), now + hold_life);
 }
 
-machine::RangeResult RangeReads::read_at_once(const Asker& asker, const wire::RangeRequest& request) const {
+machine::RangeResult RangeReads::read_at_once(const Requester& requester,
+                                              const wire::RangeRequest& request) const {
     if (!request.paging || !request.paging->continues)
         return machine_.range(request.query, page_bounds(request));
-    return machine_.held_range(hold_name(asker, *request.paging), request.query, page_bounds(request));
+    return machine_.held_range(hold_name(requester, *request.paging), request.query, page_bounds(request));
 }
 
-std::size_t RangeReads::serve(Instant now, const Asker& asker, Instant deadline,
+std::size_t RangeReads::serve(Instant now, const Requester& requester, Instant deadline,
                               const wire::RangeRequest& request) {
-    if (request.paging) renew_hold(now, asker, *request.paging);
-    if (!answers_.admit_reply(asker)) return 0;
+    if (request.paging) renew_hold(now, requester, *request.paging);
+    if (!answers_.admit_reply(requester)) return 0;
     const machine::RangeQuery& query = request.query;
     if (query.range_end.empty() && !request.paging) {
-        answer(asker, request, machine_.range(query));
+        answer(requester, request, machine_.range(query));
         return 0;
     }
     if (query.range_end.empty() || (query.revision && query.revision < machine_.compacted()))
-        return answer_page(asker, request, read_at_once(asker, request));
-    reads_.push_back({asker, deadline, answers_.head(asker),
+        return answer_page(requester, request, read_at_once(requester, request));
+    reads_.push_back({requester, deadline, answers_.head(requester),
                       machine::OwnedSpan::of({query.key, query.range_end}), request});
     Read& read = reads_.back();
     read.request.query.key = read.span.key;
@@ -114,7 +115,7 @@ std::size_t RangeReads::serve(Instant now, const Asker& asker, Instant deadline,
     read.scan = machine_.scan(read.request.query, page_bounds(request));
     if (!read.scan->advance(keys_per_part_)) return 0;
     if (!is_one_part(read)) return 0;
-    const std::size_t bytes = answer_page(asker, request, std::move(read.scan->result()));
+    const std::size_t bytes = answer_page(requester, request, std::move(read.scan->result()));
     reads_.pop_back();
     return bytes;
 }
@@ -138,14 +139,14 @@ void RangeReads::advance(Instant now) {
 bool RangeReads::do_part(Read& read, Instant now) {
     sometimes(Sometimes::range_read_in_parts);
     if (read.deadline <= now) {
-        answers_.error(read.asker, Code::timeout,
+        answers_.error(read.requester, Code::timeout,
                        "range: not read within the timeout; narrow the range, or allow more time");
     } else if (!read.scan || read.scan->revision() < machine_.compacted()) {
-        answer_page(read.asker, read.request, read_at_once(read.asker, read.request));
+        answer_page(read.requester, read.request, read_at_once(read.requester, read.request));
     } else if (!read.scan->advance(keys_per_part_)) {
         return false;
     } else if (read.scan->result().code != Code::ok) {
-        answer_page(read.asker, read.request, std::move(read.scan->result()));
+        answer_page(read.requester, read.request, std::move(read.scan->result()));
     } else {
         return encode_part(read);
     }
@@ -157,7 +158,8 @@ bool RangeReads::encode_part(Read& read) {
     if (read.reply.empty()) {
         if (asks_for_sizes(read.request)) read.sizes = replace_values_by_sizes(result.records);
         const std::size_t bytes = content_bytes(result);
-        if (refuse_if_too_large(read.asker, result) || !answers_.admit_reply(read.asker, bytes)) return true;
+        if (refuse_if_too_large(read.requester, result) || !answers_.admit_reply(read.requester, bytes))
+            return true;
         wire::begin_range_reply(read.reply, read.head, result);
         read.reply.reserve(read.reply.size() + bytes +
                            result.records.size() * machine::Limits{}.answer_record_overhead);
@@ -172,40 +174,41 @@ bool RangeReads::encode_part(Read& read) {
     }
     read.encoded += count;
     if (count < rest.size()) return false;
-    answers_.encoded_reply(read.asker, std::move(read.reply));
+    answers_.encoded_reply(read.requester, std::move(read.reply));
     return true;
 }
 
 // A small memory budget lowers the state machine's limit. A single record always passes.
-bool RangeReads::refuse_if_too_large(const Asker& asker, const machine::RangeResult& result) {
+bool RangeReads::refuse_if_too_large(const Requester& requester, const machine::RangeResult& result) {
     if (result.code != Code::too_large &&
         (result.records.size() < 2 || content_bytes(result) <= reply_bytes_max_))
         return false;
-    answers_.error(asker, Code::too_large,
+    answers_.error(requester, Code::too_large,
                    "range: the answer would take more than " + std::to_string(reply_bytes_max_ >> 20) +
                        " MiB; narrow the range, or give a limit and go on from the last key");
     return true;
 }
 
-std::size_t RangeReads::answer_page(const Asker& asker, const wire::RangeRequest& request,
+std::size_t RangeReads::answer_page(const Requester& requester, const wire::RangeRequest& request,
                                     machine::RangeResult result) {
     std::vector<char> sizes;
     if (asks_for_sizes(request)) sizes = replace_values_by_sizes(result.records);
-    answer(asker, request, result);
+    answer(requester, request, result);
     return content_bytes(result);
 }
 
-void RangeReads::answer(const Asker& asker, const wire::RangeRequest& request,
+void RangeReads::answer(const Requester& requester, const wire::RangeRequest& request,
                         const machine::RangeResult& result) {
-    if (refuse_if_too_large(asker, result)) return;
+    if (refuse_if_too_large(requester, result)) return;
     if (result.code != Code::ok)
-        return answers_.error(asker, result.code,
+        return answers_.error(requester, result.code,
                               explain_revision(result.code, machine_, request.query.revision),
                               result.code == Code::compacted ? machine_.compacted() : Revision{});
     if (request.with_ttl)
-        return answers_.large_reply(asker, content_bytes(result), wire::append_range_reply_with_ttl, result,
+        return answers_.large_reply(requester, content_bytes(result), wire::append_range_reply_with_ttl,
+                                    result,
                                     with_ttl(machine_, time_left_, result.records, request.query.revision));
-    answers_.large_reply(asker, content_bytes(result), wire::append_range_reply, result, false);
+    answers_.large_reply(requester, content_bytes(result), wire::append_range_reply, result, false);
 }
 
 void RangeReads::invalidate_scans() {
@@ -215,7 +218,7 @@ void RangeReads::invalidate_scans() {
 
 void RangeReads::refuse_all(const Error& why) {
     for (const Read& read : std::exchange(reads_, {}))
-        answers_.error(read.asker, why);
+        answers_.error(read.requester, why);
 }
 
 }  // namespace kvbus::node

@@ -38,8 +38,9 @@ class RangeReads {
           reply_bytes_max_(reply_bytes_max) {}
 
     // Answers the request or runs its first part. Returns the bytes sent for a range, or else 0.
-    std::size_t serve(Instant now, const Asker& asker, Instant deadline, const wire::RangeRequest& request);
-    void serve_hold(Instant now, const Asker& asker, const wire::RangePaging& paging);
+    std::size_t serve(Instant now, const Requester& requester, Instant deadline,
+                      const wire::RangeRequest& request);
+    void serve_hold(Instant now, const Requester& requester, const wire::RangePaging& paging);
     void advance(Instant now);
 
     void invalidate_scans();
@@ -52,7 +53,7 @@ class RangeReads {
     static constexpr std::size_t reads_max = 4;  // Each read may hold a reply of the maximum size.
 
     struct Read {
-        Asker asker;
+        Requester requester;
         Instant deadline;
         wire::ReplyHead head;  // Has the revision at the start of the read, from which the client may watch.
         machine::OwnedSpan span;
@@ -66,14 +67,15 @@ class RangeReads {
     bool do_part(Read& read, Instant now);
     bool encode_part(Read& read);
     [[nodiscard]] bool is_one_part(const Read& read) const;
-    void renew_hold(Instant now, const Asker& asker, const wire::RangePaging& paging);
-    [[nodiscard]] machine::RangeResult read_at_once(const Asker& asker,
+    void renew_hold(Instant now, const Requester& requester, const wire::RangePaging& paging);
+    [[nodiscard]] machine::RangeResult read_at_once(const Requester& requester,
                                                     const wire::RangeRequest& request) const;
-    [[nodiscard]] bool refuse_if_too_large(const Asker& asker, const machine::RangeResult& result);
+    [[nodiscard]] bool refuse_if_too_large(const Requester& requester, const machine::RangeResult& result);
     // Returns the bytes of the keys and values that it has sent.
-    std::size_t answer_page(const Asker& asker, const wire::RangeRequest& request,
+    std::size_t answer_page(const Requester& requester, const wire::RangeRequest& request,
                             machine::RangeResult result);
-    void answer(const Asker& asker, const wire::RangeRequest& request, const machine::RangeResult& result);
+    void answer(const Requester& requester, const wire::RangeRequest& request,
+                const machine::RangeResult& result);
 
     machine::Machine& machine_;
     const TimeLeft& time_left_;

@@ -63,63 +63,64 @@ Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms,
                 {.unsent_bytes_max = config.memory.watch_cache / 2}}),
       lock_queues_(config.campaigns_max) {}
 
-void Reads::serve_read(Asker&& asker, Instant deadline, const Query& query) {
+void Reads::serve_read(Requester&& requester, Instant deadline, const Query& query) {
     const auto* range = std::get_if<wire::RangeRequest>(&query);
     if (range != nullptr && range->paging && range->paging->only_holds)
-        return ranges_.serve_hold(now_, asker, *range->paging);
-    if (mutated(Mutant::local_read)) return answer_read(asker, deadline, query);
+        return ranges_.serve_hold(now_, requester, *range->paging);
+    if (mutated(Mutant::local_read)) return answer_read(requester, deadline, query);
     // A separate kvetcd logs the users of certificates in by name, which must work without a quorum.
     const auto* login = std::get_if<wire::LoginRequest>(&query);
     const bool is_serializable =
         asks_serializable(query) || (login != nullptr && login->by_name && !replica_.role.leader);
-    if (is_serializable && !must_wait(query)) return answer_read(asker, deadline, query);
-    if (!answers_.admit_request(asker, 0)) return;
-    if (is_serializable) return postpone({std::move(asker), deadline, query});
+    if (is_serializable && !must_wait(query)) return answer_read(requester, deadline, query);
+    if (!answers_.admit_request(requester, 0)) return;
+    if (is_serializable) return postpone({std::move(requester), deadline, query});
     if (gathering_.reads.empty()) gathering_.reads.reserve(gathered_last_);
-    gathering_.add({std::move(asker), deadline, query});
+    gathering_.add({std::move(requester), deadline, query});
 }
 
-void Reads::serve_txn(Asker asker, Instant deadline, const machine::Command& txn) {
+void Reads::serve_txn(Requester requester, Instant deadline, const machine::Command& txn) {
     const std::size_t bytes = wire::command_bytes_max(txn);
-    if (!answers_.admit_request(asker, bytes)) return;
-    Pending read{std::move(asker), deadline, std::make_shared<const wire::OwnedCommand>(txn), bytes};
+    if (!answers_.admit_request(requester, bytes)) return;
+    Pending read{std::move(requester), deadline, std::make_shared<const wire::OwnedCommand>(txn), bytes};
     if (std::get<machine::Txn>(txn.operation).serializable) return postpone(std::move(read));
     gathering_.add(std::move(read));
 }
 
 // A watch waits for a ReadIndex if the local state may be too old to have its revision or its permission.
-void Reads::serve_watch(Asker asker, Instant deadline, const wire::WatchRequest& request) {
+void Reads::serve_watch(Requester requester, Instant deadline, const wire::WatchRequest& request) {
     if (!Watches::is_ahead(request, replica_.machine.revision()) &&
-        (!asker.by || check_permission(asker.by, request)))
-        return begin_watch(asker, deadline, request);
-    serve_read(std::move(asker), deadline, request);
+        (!requester.by || check_permission(requester.by, request)))
+        return begin_watch(requester, deadline, request);
+    serve_read(std::move(requester), deadline, request);
 }
 
 // A node without a leader may be partitioned. Ending the hold answers the watches, which informs the client.
-void Reads::serve_hold(Instant now, const Asker& asker, const wire::HoldWatchesRequest& request) {
+void Reads::serve_hold(Instant now, const Requester& requester, const wire::HoldWatchesRequest& request) {
     const bool has_leader = replica_.role.leader.value != 0;
-    if (answers_.take_loss(asker.route) || request.restarts || !has_leader) watches_.end_hold(asker.route);
-    const bool continues = has_leader && watches_.hold(now, asker.route, replica_.machine);
-    answers_.reply(asker, wire::append_hold_watches_reply, wire::HoldWatchesReply{continues});
+    if (answers_.take_loss(requester.route) || request.restarts || !has_leader)
+        watches_.end_hold(requester.route);
+    const bool continues = has_leader && watches_.hold(now, requester.route, replica_.machine);
+    answers_.reply(requester, wire::append_hold_watches_reply, wire::HoldWatchesReply{continues});
 }
 
 // A client's first request names no index: the ReadIndex says how recent the snapshot must be.
-void Reads::serve_snapshot(Asker asker, Instant deadline, const wire::SnapshotRequest& request) {
-    if (request.at_least) return snapshots_.serve_manifest(asker, deadline, request);
-    serve_read(std::move(asker), deadline, request);
+void Reads::serve_snapshot(Requester requester, Instant deadline, const wire::SnapshotRequest& request) {
+    if (request.at_least) return snapshots_.serve_manifest(requester, deadline, request);
+    serve_read(std::move(requester), deadline, request);
 }
 
-void Reads::serve_renewal(Asker asker, Instant deadline, const Renewal& renewal) {
-    if (mutated(Mutant::renewal_without_quorum)) return answer_renewal(asker, renewal);
-    serve_read(std::move(asker), deadline, renewal);
+void Reads::serve_renewal(Requester requester, Instant deadline, const Renewal& renewal) {
+    if (mutated(Mutant::renewal_without_quorum)) return answer_renewal(requester, renewal);
+    serve_read(std::move(requester), deadline, renewal);
 }
 
 void Reads::on_lease_time(const wire::LeaseTimeReply& reply) {
     const auto waiting = lease_times_.take(reply);
     if (!waiting) return;
     if (!alarms_.is_trusted())
-        return answers_.error(waiting->asker, Code::unavailable, alarms_.why_untrusted());
-    answer_read(waiting->asker, waiting->deadline, TimedLeaseStatus{waiting->request, reply.left});
+        return answers_.error(waiting->requester, Code::unavailable, alarms_.why_untrusted());
+    answer_read(waiting->requester, waiting->deadline, TimedLeaseStatus{waiting->request, reply.left});
 }
 
 // --- waiting for a ReadIndex -------------------------------------------------------------------------------
@@ -193,9 +194,9 @@ bool Reads::is_ready(const Group& group) const {
 void Reads::expire(Instant now) {
     for (LeaseTimes::Waiting& waiting : lease_times_.take_overdue(now)) {
         if (now < waiting.deadline) {
-            serve_read(std::move(waiting.asker), waiting.deadline, waiting.request);
+            serve_read(std::move(waiting.requester), waiting.deadline, waiting.request);
         } else {
-            answers_.error(waiting.asker, Code::timeout,
+            answers_.error(waiting.requester, Code::timeout,
                            "the leader did not tell the lease's time left in time");
         }
     }
@@ -308,7 +309,7 @@ bool Reads::must_wait(const Query& query) const {
 
 // The cost of a scan is not known beforehand, so each takes a whole turn of its caller.
 void Reads::postpone(Pending&& scan) {
-    const Flow flow = flow_of(scan.asker);
+    const Flow flow = flow_of(scan.requester);
     Group group;
     group.add(std::move(scan));
     backlog_.push(flow, FairQueue<Group>::turn_cost, std::move(group));
@@ -324,11 +325,11 @@ void Reads::answer_backlog() {
 
 void Reads::answer_pending(const Pending& read) {
     if (alarms_.is_trusted()) {
-        answer_read(read.asker, read.deadline, read.query);
+        answer_read(read.requester, read.deadline, read.query);
     } else {
-        answers_.error(read.asker, Code::unavailable, alarms_.why_untrusted());
+        answers_.error(read.requester, Code::unavailable, alarms_.why_untrusted());
     }
-    answers_.release(read.asker, read.bytes);
+    answers_.release(read.requester, read.bytes);
 }
 
 Result<void> Reads::check_permission(CredentialId by, const Query& query) const {
@@ -365,93 +366,94 @@ Result<void> Reads::check_permission(const machine::Auth& auth, CredentialId by,
     return std::visit(check, query);
 }
 
-void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query) {
-    if (asker.by) {
-        if (const Result<void> allowed = check_permission(asker.by, query); !allowed)
-            return answers_.error(asker, allowed.error());
+void Reads::answer_read(const Requester& requester, Instant deadline, const Query& query) {
+    if (requester.by) {
+        if (const Result<void> allowed = check_permission(requester.by, query); !allowed)
+            return answers_.error(requester, allowed.error());
     }
     ++counters_.reads_served;
     const Overloaded answer{
         [&](const wire::RangeRequest& range) {
-            scan_cost_ += ranges_.serve(now_, asker, deadline, range) / RangeReads::bytes_per_key;
+            scan_cost_ += ranges_.serve(now_, requester, deadline, range) / RangeReads::bytes_per_key;
         },
         [&](const wire::LeaseStatusRequest& request) {
-            answer_lease_status(asker, deadline, request, lease_times_.known(now_, request.lease));
+            answer_lease_status(requester, deadline, request, lease_times_.known(now_, request.lease));
         },
         [&](const TimedLeaseStatus& status) {
-            answer_lease_status(asker, deadline, status.request, status.left);
+            answer_lease_status(requester, deadline, status.request, status.left);
         },
-        [&](const Renewal& renewal) { answer_renewal(asker, renewal); },
-        [&](const wire::LeasesRequest&) { answer_leases(asker); },
-        [&](const wire::UsageRequest& request) { answer_usage(asker, request); },
-        [&](const wire::AuthRequest& request) { logins_.answer(asker, request); },
-        [&](const wire::LoginRequest& request) { logins_.answer(now_, asker, request); },
+        [&](const Renewal& renewal) { answer_renewal(requester, renewal); },
+        [&](const wire::LeasesRequest&) { answer_leases(requester); },
+        [&](const wire::UsageRequest& request) { answer_usage(requester, request); },
+        [&](const wire::AuthRequest& request) { logins_.answer(requester, request); },
+        [&](const wire::LoginRequest& request) { logins_.answer(now_, requester, request); },
         [&](const wire::WatchRequest& watch) {
             sometimes(Sometimes::watch_from_the_future_waited);
-            begin_watch(asker, deadline, watch);
+            begin_watch(requester, deadline, watch);
         },
         [&](const wire::SnapshotRequest& request) {
-            snapshots_.serve_manifest(asker, deadline, {replica_.applied.index, request.reads});
+            snapshots_.serve_manifest(requester, deadline, {replica_.applied.index, request.reads});
         },
-        [&](const wire::DatabaseRequest& request) { snapshots_.serve_database(now_, asker, request); },
-        [&](const wire::LogRequest& request) { log_reader_.serve(now_, asker, request); },
-        [&](const Txn& txn) { answer_txn(asker, std::get<machine::Txn>(txn->view().operation)); }};
+        [&](const wire::DatabaseRequest& request) { snapshots_.serve_database(now_, requester, request); },
+        [&](const wire::LogRequest& request) { log_reader_.serve(now_, requester, request); },
+        [&](const Txn& txn) { answer_txn(requester, std::get<machine::Txn>(txn->view().operation)); }};
     const std::uint64_t visited = replica_.machine.keys_visited();
     std::visit(answer, query);
     scan_cost_ += replica_.machine.keys_visited() - visited;
 }
 
-void Reads::answer_txn(const Asker& asker, const machine::Txn& txn) {
-    if (!answers_.admit_reply(asker)) return;
+void Reads::answer_txn(const Requester& requester, const machine::Txn& txn) {
+    if (!answers_.admit_reply(requester)) return;
     const machine::Outcome outcome = replica_.machine.read(txn);
     const std::size_t bytes = outcome.answer ? wire::answer_bytes_max(*outcome.answer) : 0;
     scan_cost_ += bytes / RangeReads::bytes_per_key;
-    if (answers_.admit_reply(asker, bytes)) answers_.outcome(asker, outcome);
+    if (answers_.admit_reply(requester, bytes)) answers_.outcome(requester, outcome);
 }
 
 // After a change of leader, the ReadIndex has confirmed another leader than the one that made the renewal.
-void Reads::answer_renewal(const Asker& asker, const Renewal& renewal) {
+void Reads::answer_renewal(const Requester& requester, const Renewal& renewal) {
     bool is_confirmed = replica_.leads() && replica_.role.term == renewal.term;
     if (mutated(Mutant::renewal_confirmed_by_next_leader)) is_confirmed = true;
     if (!is_confirmed)
-        return answers_.error(asker, Code::unavailable,
+        return answers_.error(requester, Code::unavailable,
                               "the leader changed before it confirmed the keep-alive");
     const auto answer = std::make_shared<const machine::Answer>(machine::Answer{renewal.answer});
-    answers_.outcome(asker, {Code::ok, renewal.revision, 0, answer});
+    answers_.outcome(requester, {Code::ok, renewal.revision, 0, answer});
 }
 
-void Reads::answer_lease_status(const Asker& asker, Instant deadline, const wire::LeaseStatusRequest& request,
+void Reads::answer_lease_status(const Requester& requester, Instant deadline,
+                                const wire::LeaseStatusRequest& request,
                                 std::optional<std::chrono::milliseconds> left_at_leader) {
     auto status = replica_.machine.lease(request.lease, request.with_keys);
-    if (!status) return answers_.outcome(asker, {.code = Code::lease_not_found});
+    if (!status) return answers_.outcome(requester, {.code = Code::lease_not_found});
     if (status->is_delegated && !left_at_leader)
-        return lease_times_.ask_leader(now_, {asker, deadline, request});
+        return lease_times_.ask_leader(now_, {requester, deadline, request});
     status->left =
         status->is_delegated ? std::min(*left_at_leader, status->granted) : time_left_.adjust(status->left);
     std::size_t bytes = 0;
     for (const std::string_view key : status->keys)
         bytes += key.size() + number_bytes_max;
     if (bytes > wire::limits::reply_bytes_max)
-        return answers_.error(asker, Code::too_large,
+        return answers_.error(requester, Code::too_large,
                               "lease: its keys do not fit one answer; ask without them");
-    answers_.large_reply(asker, bytes, wire::append_lease_status_reply, *status);
+    answers_.large_reply(requester, bytes, wire::append_lease_status_reply, *status);
 }
 
-void Reads::answer_leases(const Asker& asker) {
+void Reads::answer_leases(const Requester& requester) {
     const std::size_t bytes = replica_.machine.lease_count() * number_bytes_max;
     if (bytes > wire::limits::reply_bytes_max)
-        return answers_.error(asker, Code::too_large, "leases: there are too many for one answer");
-    answers_.large_reply(asker, bytes, [&](std::string& out, const wire::ReplyHead& head) {
+        return answers_.error(requester, Code::too_large, "leases: there are too many for one answer");
+    answers_.large_reply(requester, bytes, [&](std::string& out, const wire::ReplyHead& head) {
         wire::append_leases_reply(out, head, replica_.machine.leases());  // Runs only for an admitted reply.
     });
 }
 
-void Reads::answer_usage(const Asker& asker, const wire::UsageRequest& request) {
+void Reads::answer_usage(const Requester& requester, const wire::UsageRequest& request) {
     const UsagePart part = usage_of(replica_.machine, request, scan_budget);
     std::size_t bytes = 0;
     for (const PrefixUsage& usage : part.prefixes)
         bytes += sizeof usage + usage.prefix.size();
-    answers_.large_reply(asker, bytes, wire::append_usage_reply, part);
+    answers_.large_reply(requester, bytes, wire::append_usage_reply, part);
 }
 
 }  // namespace kvbus::node

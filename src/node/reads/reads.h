@@ -52,12 +52,12 @@ class Reads {
           const LoggedRestrictions& restrictions, Snapshots& snapshots, LogReader& log_reader, Logins& logins,
           LeaseTimes& lease_times, Answers& answers, wire::NodeStatus& counters);
 
-    void serve_read(Asker&& asker, Instant deadline, const Query& query);
-    void serve_txn(Asker asker, Instant deadline, const machine::Command& txn);
-    void serve_watch(Asker asker, Instant deadline, const wire::WatchRequest& request);
-    void serve_snapshot(Asker asker, Instant deadline, const wire::SnapshotRequest& request);
-    void serve_hold(Instant now, const Asker& asker, const wire::HoldWatchesRequest& request);
-    void serve_renewal(Asker asker, Instant deadline, const Renewal& renewal);
+    void serve_read(Requester&& requester, Instant deadline, const Query& query);
+    void serve_txn(Requester requester, Instant deadline, const machine::Command& txn);
+    void serve_watch(Requester requester, Instant deadline, const wire::WatchRequest& request);
+    void serve_snapshot(Requester requester, Instant deadline, const wire::SnapshotRequest& request);
+    void serve_hold(Instant now, const Requester& requester, const wire::HoldWatchesRequest& request);
+    void serve_renewal(Requester requester, Instant deadline, const Renewal& renewal);
     void on_lease_time(const wire::LeaseTimeReply& reply);
 
     void submit(Instant now);  // Requests a ReadIndex for each group that needs one.
@@ -94,7 +94,7 @@ class Reads {
 
   private:
     struct Pending {
-        Asker asker;
+        Requester requester;
         Instant deadline;
         Query query;            // The views are valid only after Group::restore_views().
         std::size_t bytes = 0;  // Admission control has counted this size.
@@ -119,17 +119,18 @@ class Reads {
     void postpone(Pending&& scan);
     void answer_backlog();
     void answer_pending(const Pending& read);
-    void answer_read(const Asker& asker, Instant deadline, const Query& query);
+    void answer_read(const Requester& requester, Instant deadline, const Query& query);
     [[nodiscard]] Result<void> check_permission(CredentialId by, const Query& query) const;
     [[nodiscard]] Result<void> check_permission(const machine::Auth& auth, CredentialId by,
                                                 const Query& query) const;
-    void answer_txn(const Asker& asker, const machine::Txn& txn);
-    void answer_renewal(const Asker& asker, const Renewal& renewal);
-    void answer_lease_status(const Asker& asker, Instant deadline, const wire::LeaseStatusRequest& request,
+    void answer_txn(const Requester& requester, const machine::Txn& txn);
+    void answer_renewal(const Requester& requester, const Renewal& renewal);
+    void answer_lease_status(const Requester& requester, Instant deadline,
+                             const wire::LeaseStatusRequest& request,
                              std::optional<std::chrono::milliseconds> left_at_leader);
-    void answer_leases(const Asker& asker);
-    void answer_usage(const Asker& asker, const wire::UsageRequest& request);
-    void begin_watch(const Asker& asker, Instant deadline, const wire::WatchRequest& watch);
+    void answer_leases(const Requester& requester);
+    void answer_usage(const Requester& requester, const wire::UsageRequest& request);
+    void begin_watch(const Requester& requester, Instant deadline, const wire::WatchRequest& watch);
     void lose_changes(Revision first);
 
     const Config& config_;

@@ -64,9 +64,9 @@ struct WatchGroup {
     wire::WatchRequest options;  // Range and position are cleared, and bytes_max is positive.
     WatchEvents events{};
     Revision last_event{};
-    std::multimap<Instant, Asker> askers{};  // Ordered by deadline.
-    WatchPosition position{};                // Stale while the group is in a WatchSet.
-    bool has_lost_event = false;             // The event at `position` matches, but its values were dropped.
+    std::multimap<Instant, Requester> requesters{};  // Ordered by deadline.
+    WatchPosition position{};                        // Stale while the group is in a WatchSet.
+    bool has_lost_event = false;  // The event at `position` matches, but its values were dropped.
 
     // The group's position in its WatchSet.
     std::vector<WatchGroups::iterator>* bucket = nullptr;

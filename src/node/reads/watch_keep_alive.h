@@ -47,17 +47,17 @@ class WatchKeepAlive {
                hold->oldest_cursor.value <= compacted.value + (revision.value - compacted.value) / 2;
     }
 
-    // Sets Asker::hold, if the asker's route has a hold.
-    void add(Asker& asker, Revision cursor) {
-        Hold* hold = find(asker.route);
+    // Sets Requester::hold, if the requester's route has a hold.
+    void add(Requester& requester, Revision cursor) {
+        Hold* hold = find(requester.route);
         if (hold == nullptr) return;
-        asker.hold = hold->number;
+        requester.hold = hold->number;
         ++hold->watches;
         hold->oldest_cursor = std::min(hold->oldest_cursor, cursor);
     }
-    void remove(const Asker& asker) {
-        if (asker.hold == 0) return;
-        std::size_t& count = is_orphan(asker) ? orphans_ : find(asker.route)->watches;
+    void remove(const Requester& requester) {
+        if (requester.hold == 0) return;
+        std::size_t& count = is_orphan(requester) ? orphans_ : find(requester.route)->watches;
         --count;
     }
     void clear() {
@@ -66,9 +66,9 @@ class WatchKeepAlive {
     }
 
     // An orphan is a watch whose hold has ended.
-    [[nodiscard]] bool is_orphan(const Asker& asker) {
-        const Hold* hold = find(asker.route);
-        return hold == nullptr || hold->number != asker.hold;
+    [[nodiscard]] bool is_orphan(const Requester& requester) {
+        const Hold* hold = find(requester.route);
+        return hold == nullptr || hold->number != requester.hold;
     }
     [[nodiscard]] bool has_orphans() const { return orphans_ > 0; }
     [[nodiscard]] bool empty() const { return holds_.empty() && orphans_ == 0; }

@@ -22,12 +22,12 @@ bool have_same_options(const wire::WatchRequest& a, const wire::WatchRequest& b)
 }  // namespace
 
 void WatchSet::add(WatchGroups& from, Group group) {
-    KV_CHECK(group->events.empty() && !group->askers.empty());
+    KV_CHECK(group->events.empty() && !group->requesters.empty());
     std::vector<Group>& bucket = by_range_[group->range()];
     for (const Group other : std::span(bucket).last(std::min(bucket.size(), merge_candidates_max))) {
         if (!other->events.empty() || !have_same_options(other->options, group->options)) continue;
-        if (other->askers.size() < group->askers.size()) other->askers.swap(group->askers);
-        other->askers.merge(group->askers);
+        if (other->requesters.size() < group->requesters.size()) other->requesters.swap(group->requesters);
+        other->requesters.merge(group->requesters);
         from.erase(group);
         return update_deadline(other);
     }
@@ -35,7 +35,8 @@ void WatchSet::add(WatchGroups& from, Group group) {
     group->bucket = &bucket;
     group->index_in_bucket = bucket.size();
     bucket.push_back(group);
-    group->by_deadline = by_deadline_.emplace_hint(by_deadline_.end(), group->askers.begin()->first, group);
+    group->by_deadline =
+        by_deadline_.emplace_hint(by_deadline_.end(), group->requesters.begin()->first, group);
 }
 
 WatchSet::Match& WatchSet::match(const machine::Event& event) {
@@ -146,26 +147,26 @@ WatchGroups WatchSet::take_any(WatchPosition position) {
 
 WatchGroups WatchSet::take_expired(WatchPosition position) {
     const Group group = by_deadline_.begin()->second;
-    if (group->askers.size() == 1) return take(group, position);
+    if (group->requesters.size() == 1) return take(group, position);
     WatchGroups taken;
     taken.push_back(
         {.key = group->key, .range_end = group->range_end, .options = group->options, .position = position});
-    taken.back().askers.insert(group->askers.extract(group->askers.begin()));
+    taken.back().requesters.insert(group->requesters.extract(group->requesters.begin()));
     update_deadline(group);
     return taken;
 }
 
-std::size_t WatchSet::expire_held(const std::function<bool(const Asker&)>& should_expire) {
+std::size_t WatchSet::expire_held(const std::function<bool(const Requester&)>& should_expire) {
     if (idle_.empty()) return 0;
     const Group group = idle_.begin();
     idle_.splice(idle_.end(), idle_, group);
     make_due(group, never, should_expire);
-    return group->askers.size();
+    return group->requesters.size();
 }
 
 std::uint64_t WatchSet::expire(machine::KeySpan range, const Route& route) {
-    const std::function<bool(const Asker&)> is_of_route = [&](const Asker& asker) {
-        return asker.route.address.view() == route.address.view();
+    const std::function<bool(const Requester&)> is_of_route = [&](const Requester& requester) {
+        return requester.route.address.view() == route.address.view();
     };
     std::uint64_t requests = 0;
     const std::uint64_t probes = by_range_.visit(range.key, [&](const std::vector<Group>& bucket) {
@@ -173,20 +174,21 @@ std::uint64_t WatchSet::expire(machine::KeySpan range, const Route& route) {
             if (group->key != range.key || group->range_end != range.range_end) return;
             if (!group->events.empty()) continue;
             make_due(group, at_once, is_of_route);
-            requests += group->askers.size();
+            requests += group->requesters.size();
         }
     });
     return (probes + requests) * watch_cost::probe;
 }
 
 // Considers only the requests whose deadline is `from` or later.
-void WatchSet::make_due(Group group, Instant from, const std::function<bool(const Asker&)>& should_expire) {
-    for (auto next = group->askers.lower_bound(from); next != group->askers.end();) {
+void WatchSet::make_due(Group group, Instant from,
+                        const std::function<bool(const Requester&)>& should_expire) {
+    for (auto next = group->requesters.lower_bound(from); next != group->requesters.end();) {
         const auto waiting = next++;
         if (waiting->first == at_once || !should_expire(waiting->second)) continue;
-        auto moved = group->askers.extract(waiting);
+        auto moved = group->requesters.extract(waiting);
         moved.key() = at_once;
-        group->askers.insert(std::move(moved));
+        group->requesters.insert(std::move(moved));
     }
     update_deadline(group);
 }
@@ -202,7 +204,7 @@ WatchGroups& WatchSet::list_of(const WatchGroup& group) {
 
 void WatchSet::update_deadline(Group group) {
     auto entry = by_deadline_.extract(group->by_deadline);
-    entry.key() = group->askers.begin()->first;
+    entry.key() = group->requesters.begin()->first;
     group->by_deadline = by_deadline_.insert(std::move(entry));
 }
 

@@ -46,7 +46,7 @@ class WatchSet {
     [[nodiscard]] WatchGroups take(std::span<const Group> groups, WatchPosition position);
 
     // Expires the held requests of the next idle group for which `should_expire` is true. Returns its size.
-    std::size_t expire_held(const std::function<bool(const Asker&)>& should_expire);
+    std::size_t expire_held(const std::function<bool(const Requester&)>& should_expire);
     // Expires the idle requests of this route for exactly this range. Returns the work done.
     [[nodiscard]] std::uint64_t expire(machine::KeySpan range, const Route& route);
     [[nodiscard]] std::size_t idle_groups() const { return idle_.size(); }
@@ -65,7 +65,7 @@ class WatchSet {
     [[nodiscard]] std::uint64_t add_encoded(const machine::Event& event, WatchGroup& group);
     [[nodiscard]] bool move_out(Group group, WatchPosition position, WatchGroups& to);
     [[nodiscard]] WatchGroups& list_of(const WatchGroup& group);
-    void make_due(Group group, Instant from, const std::function<bool(const Asker&)>& should_expire);
+    void make_due(Group group, Instant from, const std::function<bool(const Requester&)>& should_expire);
     void update_deadline(Group group);
 
     WatchGroups idle_;   // Groups without events.

@@ -49,18 +49,19 @@ wire::WatchRequest options_of(wire::WatchRequest request) {
 Watches::Watches(const Limits& limits)
     : limits_(limits), shares_(limits.requests, limits.bytes + whole_reserve(limits.bytes) * 4 / 3) {}
 
-void Watches::refuse_as_compacted(const Asker& asker, Revision from, Revision compacted, Answers& answers) {
+void Watches::refuse_as_compacted(const Requester& requester, Revision from, Revision compacted,
+                                  Answers& answers) {
     sometimes(Sometimes::watch_place_compacted);
     const Revision first{compacted.value + 1};
-    answers.error(asker, Code::compacted,
+    answers.error(requester, Code::compacted,
                   "from: " + std::to_string(from.value) + " is compacted; the first that can be watched is " +
                       std::to_string(first.value),
                   first);
 }
 
-void Watches::begin_after(Revision revision, const Asker& asker, Answers& answers) {
+void Watches::begin_after(Revision revision, const Requester& requester, Answers& answers) {
     const WatchPosition next = WatchPosition::after(revision);
-    answers.watch(asker, {}, next.revision);
+    answers.watch(requester, {}, next.revision);
     awaited_.answered(next);
     oldest_needed_ = std::min(oldest_needed_, next);
 }
@@ -69,28 +70,28 @@ bool Watches::is_ahead(const wire::WatchRequest& request, Revision revision) {
     return WatchPosition{request.from, request.offset} > WatchPosition::after(revision);
 }
 
-bool Watches::can_admit(const Asker& asker, const wire::WatchRequest& request) {
+bool Watches::can_admit(const Requester& requester, const wire::WatchRequest& request) {
     const std::uint64_t bytes = request.key.size() + request.range_end.size();
     const std::uint64_t reserve = reserve_for(bytes, request.resumes, limits_.bytes);
     if (size_ >= limits_.requests || bytes_ + bytes > limits_.bytes + reserve) return false;
     const std::uint64_t must_be_free = bytes + whole_reserve(limits_.bytes) - reserve;
-    if (!shares_.take(asker.by, must_be_free)) return false;
-    shares_.give_back(asker.by, must_be_free);
+    if (!shares_.take(requester.by, must_be_free)) return false;
+    shares_.give_back(requester.by, must_be_free);
     return true;
 }
 
-bool Watches::add(Asker asker, Instant deadline, const wire::WatchRequest& request) {
+bool Watches::add(Requester requester, Instant deadline, const wire::WatchRequest& request) {
     const std::uint64_t bytes = request.key.size() + request.range_end.size();
-    if (!can_admit(asker, request) || !shares_.take(asker.by, bytes)) return false;
+    if (!can_admit(requester, request) || !shares_.take(requester.by, bytes)) return false;
     ++size_;
     bytes_ += bytes;
     arrivals_.push_back({.key = std::string(request.key),
                          .range_end = std::string(request.range_end),
                          .options = options_of(request),
                          .position = {request.from, request.offset}});
-    if (request.may_be_held) keep_alive_.add(asker, request.from);
-    if (asker.hold != 0) deadline = never;
-    arrivals_.back().askers.emplace(deadline, std::move(asker));
+    if (request.may_be_held) keep_alive_.add(requester, request.from);
+    if (requester.hold != 0) deadline = never;
+    arrivals_.back().requesters.emplace(deadline, std::move(requester));
     if (request.resumes) awaited_.resumed(arrivals_.back().position);
     oldest_needed_ = std::min(oldest_needed_, arrivals_.back().position);
     return true;
@@ -166,8 +167,8 @@ void Watches::expire_orphans(Instant now) {
         keep_alive_.end_expired(now);
         groups_to_check_ = keep_alive_.has_orphans() ? caught_up_.idle_groups() : 0;
     }
-    const std::function<bool(const Asker&)> is_orphan = [this](const Asker& asker) {
-        return keep_alive_.is_orphan(asker);
+    const std::function<bool(const Requester&)> is_orphan = [this](const Requester& requester) {
+        return keep_alive_.is_orphan(requester);
     };
     for (WatchBudget left = budget(); groups_to_check_ > 0 && !left.is_spent(); --groups_to_check_)
         left.spend(watch_cost::move * caught_up_.expire_held(is_orphan));
@@ -205,25 +206,27 @@ void Watches::serve(Instant now, const machine::Machine& machine, Answers& answe
     on_change_budget_ = budget(delivery_stages);
 }
 
-bool Watches::refuse_unless_allowed(const WatchGroup& group, const Asker& asker,
+bool Watches::refuse_unless_allowed(const WatchGroup& group, const Requester& requester,
                                     const machine::Machine& machine, Answers& answers) {
-    if (!asker.by) return false;
-    const Result<void> allowed = machine::check_access(machine.auth(), asker.by, Access::read, group.range());
+    if (!requester.by) return false;
+    const Result<void> allowed =
+        machine::check_access(machine.auth(), requester.by, Access::read, group.range());
     if (allowed) return false;
     // A gateway's client that had no user may have one now. It asks again, and is then identified anew.
-    const machine::Principal* who = machine.auth().find(asker.by);
-    const bool may_have_user = who != nullptr && who->is_gateway && asker.route.is_in_process;
-    answers.error(asker, may_have_user ? Code::unavailable : allowed.error().code, allowed.error().message);
+    const machine::Principal* who = machine.auth().find(requester.by);
+    const bool may_have_user = who != nullptr && who->is_gateway && requester.route.is_in_process;
+    answers.error(requester, may_have_user ? Code::unavailable : allowed.error().code,
+                  allowed.error().message);
     return true;
 }
 
-void Watches::forget(const WatchGroup& group, const Asker& asker) {
+void Watches::forget(const WatchGroup& group, const Requester& requester) {
     const std::uint64_t bytes = group.key.size() + group.range_end.size();
     KV_CHECK(size_ > 0, "each request is answered once");
     --size_;
     bytes_ -= bytes;
-    shares_.give_back(asker.by, bytes);
-    keep_alive_.remove(asker);
+    shares_.give_back(requester.by, bytes);
+    keep_alive_.remove(requester);
 }
 
 void Watches::dispatch_arrivals(const machine::Machine& machine, Answers& answers) {
@@ -231,12 +234,12 @@ void Watches::dispatch_arrivals(const machine::Machine& machine, Answers& answer
     const WatchPosition end = WatchPosition::after(machine.revision());
     for (WatchBudget left = budget(); !left.is_spent() && !arrivals_.empty(); left.spend(watch_cost::move)) {
         const auto group = arrivals_.begin();
-        std::erase_if(group->askers, [&](const auto& waiting) {
+        std::erase_if(group->requesters, [&](const auto& waiting) {
             const bool is_refused = refuse_unless_allowed(*group, waiting.second, machine, answers);
             if (is_refused) forget(*group, waiting.second);
             return is_refused;
         });
-        if (group->askers.empty()) {
+        if (group->requesters.empty()) {
             arrivals_.erase(group);
             continue;
         }
@@ -281,24 +284,24 @@ void Watches::send(WatchOutbox& outbox, const machine::Machine& machine, Answers
     for (WatchBudget left = budget(); !left.is_spent() && !outbox.groups.empty();) {
         WatchGroup& group = outbox.groups.front();
         const auto [next, offset] = group.position;
-        const Asker& asker = group.askers.begin()->second;
-        if (refuse_unless_allowed(group, asker, machine, answers)) {
+        const Requester& requester = group.requesters.begin()->second;
+        if (refuse_unless_allowed(group, requester, machine, answers)) {
             // The client gets no events, not even those from before it lost the permission.
         } else if (group.events.empty() &&
                    (group.has_lost_event || group.position < machine.first_held_event())) {
-            refuse_as_compacted(asker, next, compacted, answers);
+            refuse_as_compacted(requester, next, compacted, answers);
             // Only a request that is still waiting can prove to the client that it has missed no event.
-            left.spend(caught_up_.expire(group.range(), asker.route));
-        } else if (answers.admit_reply(asker, group.events.bytes())) {
+            left.spend(caught_up_.expire(group.range(), requester.route));
+        } else if (answers.admit_reply(requester, group.events.bytes())) {
             if (offset > 0) sometimes(Sometimes::watch_reply_split_a_revision);
-            answers.watch(asker, group.events.joined(scratch), next, offset);
+            answers.watch(requester, group.events.joined(scratch), next, offset);
             awaited_.answered(group.position);
             left.spend(watch_cost::copy(group.events.bytes()));
         }
         left.spend(watch_cost::reply);
-        forget(group, asker);
-        group.askers.erase(group.askers.begin());
-        if (group.askers.empty()) {
+        forget(group, requester);
+        group.requesters.erase(group.requesters.begin());
+        if (group.requesters.empty()) {
             outbox.bytes -= group.events.bytes();
             outbox.groups.pop_front();
         } else {
@@ -315,8 +318,8 @@ void Watches::refuse_all(const Error& error, Answers& answers) {
     distant_.abandon();
     for (WatchOutbox* outbox : {&outbox_, &recent_.outbox(), &distant_.outbox()}) {
         for (const WatchGroup& group : outbox->groups) {
-            for (const auto& [deadline, asker] : group.askers)
-                answers.error(asker, error);
+            for (const auto& [deadline, requester] : group.requesters)
+                answers.error(requester, error);
         }
         *outbox = {};
     }

@@ -36,9 +36,9 @@ class Watches {
 
     [[nodiscard]] static bool is_ahead(const wire::WatchRequest& request, Revision revision);
 
-    [[nodiscard]] bool can_admit(const Asker& asker, const wire::WatchRequest& request);
+    [[nodiscard]] bool can_admit(const Requester& requester, const wire::WatchRequest& request);
     // The request must not be ahead of the state machine. Returns false if a limit is reached.
-    [[nodiscard]] bool add(Asker asker, Instant deadline, const wire::WatchRequest& request);
+    [[nodiscard]] bool add(Requester requester, Instant deadline, const wire::WatchRequest& request);
 
     // Begins or renews a hold (watch_keep_alive.h). Returns false if the watches held so far will be
     // answered.
@@ -57,8 +57,9 @@ class Watches {
     void answer(Instant now, const machine::Machine& machine, Answers& answers);
 
     // Answers a request without a cursor. The reply has the position after `revision`.
-    void begin_after(Revision revision, const Asker& asker, Answers& answers);
-    static void refuse_as_compacted(const Asker& asker, Revision from, Revision compacted, Answers& answers);
+    void begin_after(Revision revision, const Requester& requester, Answers& answers);
+    static void refuse_as_compacted(const Requester& requester, Revision from, Revision compacted,
+                                    Answers& answers);
     // No watch needs an earlier event, whether it is at this node or about to move here.
     [[nodiscard]] WatchPosition oldest_needed() const {
         return std::min(oldest_needed_, oldest_for_failover_);
@@ -73,9 +74,9 @@ class Watches {
     void fall_behind(WatchGroups taken);
     void fall_behind(std::span<const WatchSet::Group> groups, WatchPosition position);
     void dispatch_arrivals(const machine::Machine& machine, Answers& answers);
-    [[nodiscard]] static bool refuse_unless_allowed(const WatchGroup& group, const Asker& asker,
+    [[nodiscard]] static bool refuse_unless_allowed(const WatchGroup& group, const Requester& requester,
                                                     const machine::Machine& machine, Answers& answers);
-    void forget(const WatchGroup& group, const Asker& asker);
+    void forget(const WatchGroup& group, const Requester& requester);
     void serve(Instant now, const machine::Machine& machine, Answers& answers);
     void expire_orphans(Instant now);
     void update_oldest_needed(Instant now, Revision revision);

@@ -24,7 +24,7 @@ class SnapshotHolder {
     void make_current(const wire::SnapshotManifest& manifest);
 
     struct BackupClient {
-        Asker asker;
+        Requester requester;
         machine::Level reads;
     };
     using Fetcher = std::variant<NodeId, BackupClient>;

@@ -103,10 +103,11 @@ void Snapshots::abandon(const Error& why) {
     refuse_backups(why);
 }
 
-void Snapshots::serve_manifest(const Asker& asker, Instant deadline, const wire::SnapshotRequest& request) {
+void Snapshots::serve_manifest(const Requester& requester, Instant deadline,
+                               const wire::SnapshotRequest& request) {
     if (backups_.size() >= backups_max)
-        return answers_.overloaded(asker, "too many wait for a snapshot of this member; try again later");
-    backups_.push_back({asker, deadline, request.at_least, request.reads});
+        return answers_.overloaded(requester, "too many wait for a snapshot of this member; try again later");
+    backups_.push_back({requester, deadline, request.at_least, request.reads});
 }
 
 void Snapshots::answer_backups(Instant now) {
@@ -115,7 +116,7 @@ void Snapshots::answer_backups(Instant now) {
         const bool is_there =
             taker_.last_index() && backup.at_least <= taker_.last_index() && !taker_.is_publishing();
         if (!is_there && now < backup.deadline) return false;
-        answers_.reply(backup.asker, wire::append_snapshot_reply, backup.at_least,
+        answers_.reply(backup.requester, wire::append_snapshot_reply, backup.at_least,
                        is_there ? holder_.manifest_for(backup.client_reads) : std::string_view{});
         if (is_there) holder_.promised(now);
         return true;
@@ -124,34 +125,38 @@ void Snapshots::answer_backups(Instant now) {
 
 void Snapshots::refuse_backups(const Error& why) {
     for (const Backup& backup : std::exchange(backups_, {}))
-        answers_.error(backup.asker, why);
+        answers_.error(backup.requester, why);
 }
 
-void Snapshots::serve_chunk(Instant now, const Asker& asker, const wire::SnapshotChunkRequest& request) {
+void Snapshots::serve_chunk(Instant now, const Requester& requester,
+                            const wire::SnapshotChunkRequest& request) {
     const wire::ChunkName& chunk = request.chunk;
     if (holder_.is_guard(chunk))
         return answers_.reply(
-            asker, wire::append_snapshot_chunk_reply,
+            requester, wire::append_snapshot_chunk_reply,
             wire::ChunkReply{.chunk = chunk, .found = true, .hash = wire::hash_of(chunk, {})});
-    const auto asked = holder_.asked(now, SnapshotHolder::BackupClient{asker, request.reads}, chunk, disk_);
+    const auto asked =
+        holder_.asked(now, SnapshotHolder::BackupClient{requester, request.reads}, chunk, disk_);
     if (asked == SnapshotHolder::Asked::gone)
-        answers_.large_reply(asker, 0, wire::append_snapshot_chunk_reply, wire::ChunkReply{.chunk = chunk});
+        answers_.large_reply(requester, 0, wire::append_snapshot_chunk_reply,
+                             wire::ChunkReply{.chunk = chunk});
     if (asked == SnapshotHolder::Asked::queue_full)
-        answers_.error(asker, Code::overloaded,
+        answers_.error(requester, Code::overloaded,
                        "too many fetch the snapshot of this member; try again later");
 }
 
-void Snapshots::serve_database(Instant now, const Asker& asker, const wire::DatabaseRequest& request) {
+void Snapshots::serve_database(Instant now, const Requester& requester,
+                               const wire::DatabaseRequest& request) {
     if (request.closes) {
         databases_.close(request.file);
-        return answers_.reply(asker, wire::append_database_reply, wire::DatabasePiece{});
+        return answers_.reply(requester, wire::append_database_reply, wire::DatabasePiece{});
     }
     if (opens_database(request))
         if (const Result<void> opened = databases_.open(now, request.file); !opened)
-            return answers_.error(asker, opened.error());
+            return answers_.error(requester, opened.error());
     const Result<const wire::DatabasePiece*> piece = databases_.read(now, request.file, request.offset);
-    if (!piece) return answers_.error(asker, piece.error());
-    answers_.large_reply(asker, (*piece)->bytes.size(), wire::append_database_reply, **piece);
+    if (!piece) return answers_.error(requester, piece.error());
+    answers_.large_reply(requester, (*piece)->bytes.size(), wire::append_database_reply, **piece);
 }
 
 void Snapshots::on_chunk_request(Instant now, NodeId from, const wire::ChunkRequest& request,
@@ -168,12 +173,13 @@ void Snapshots::chunk_read(Instant now, const wire::SnapshotChunk& chunk) {
     };
     const auto to_client = [&](const SnapshotHolder::BackupClient& client) {
         const auto send = [&](const wire::ChunkReply& sent) {
-            answers_.large_reply(client.asker, sent.bytes.size(), wire::append_snapshot_chunk_reply, sent);
+            answers_.large_reply(client.requester, sent.bytes.size(), wire::append_snapshot_chunk_reply,
+                                 sent);
         };
         if (client.reads >= machine::level_compression || !wire::is_compressed(reply.bytes))
             return send(reply);
         const Result<wire::SnapshotChunk> plain = decompressed(chunk);
-        plain ? send(holder_.reply_with(*plain)) : answers_.error(client.asker, plain.error());
+        plain ? send(holder_.reply_with(*plain)) : answers_.error(client.requester, plain.error());
     };
     for (const auto& fetcher : holder_.waiting_for(chunk.name))
         std::visit(Overloaded{to_node, to_client}, fetcher);

@@ -22,10 +22,10 @@ class Snapshots {
               Answers& answers, const wire::SnapshotManifest* current, std::uint64_t log_bytes);
 
     // A request that reaches its deadline gets an empty manifest, and the client asks again.
-    void serve_manifest(const Asker& asker, Instant deadline, const wire::SnapshotRequest& request);
-    void serve_chunk(Instant now, const Asker& asker, const wire::SnapshotChunkRequest& request);
+    void serve_manifest(const Requester& requester, Instant deadline, const wire::SnapshotRequest& request);
+    void serve_chunk(Instant now, const Requester& requester, const wire::SnapshotChunkRequest& request);
     // Opens the file if the request is its first one.
-    void serve_database(Instant now, const Asker& asker, const wire::DatabaseRequest& request);
+    void serve_database(Instant now, const Requester& requester, const wire::DatabaseRequest& request);
     [[nodiscard]] bool opens_database(const wire::DatabaseRequest& request) const {
         return request.offset == 0 && !request.closes && !databases_.contains(request.file);
     }
@@ -74,7 +74,7 @@ class Snapshots {
 
   private:
     struct Backup {  // A client waits for a manifest.
-        Asker asker;
+        Requester requester;
         Instant deadline;
         Index at_least;
         machine::Level client_reads;

@@ -15,10 +15,11 @@ class Cancellations {
     void add(const Route& route, std::uint64_t request) { addresses_.emplace(request, route.address); }
     [[nodiscard]] bool empty() const { return addresses_.empty(); }
 
-    [[nodiscard]] bool contains(const Asker& asker) const {
-        if (asker.forwarded_by || asker.is_this_node()) return false;
-        const auto [first, last] = addresses_.equal_range(asker.id);
-        return std::any_of(first, last, [&](const auto& each) { return each.second == asker.route.address; });
+    [[nodiscard]] bool contains(const Requester& requester) const {
+        if (requester.forwarded_by || requester.is_this_node()) return false;
+        const auto [first, last] = addresses_.equal_range(requester.id);
+        return std::any_of(first, last,
+                           [&](const auto& each) { return each.second == requester.route.address; });
     }
 
   private:

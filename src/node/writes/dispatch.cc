@@ -30,7 +30,7 @@ constexpr Duration commit_reserve_max = std::chrono::milliseconds{1500};
 // in their own queues, where they judge it. What they have here looks too long only while the cluster is slow
 // for a moment, as during a catch-up, and refusing it would hit callers that wait for their replies.
 bool lacks_flow_control(const QueuedWrite& queued) {
-    return !queued.write.asker.forwarded_by && !queued.write.asker.route.is_of_api;
+    return !queued.write.requester.forwarded_by && !queued.write.requester.route.is_of_api;
 }
 
 std::uint64_t cost_max(const Config& config, const Answers& answers, std::uint64_t eighths) {
@@ -45,14 +45,14 @@ void Writes::admit(Instant now, const machine::Command& command, PendingWrite&& 
     const auto* keep_alive = std::get_if<machine::LeaseKeepAlive>(&command.operation);
     const bool skips_queue =
         keep_alive != nullptr && (queue_.empty() || replica_.machine.lease(keep_alive->lease, false));
-    if (skips_queue || write.asker.is_this_node()) {
+    if (skips_queue || write.requester.is_this_node()) {
         if (replica_.leads()) return propose_once(now, command, std::move(write));
         return forwarding_.hold(command, std::move(write));
     }
     if (queue_.empty() && may_dispatch(now)) return dispatch(now, command, std::move(write));
 
     sometimes(Sometimes::write_queued);
-    const Flow flow = flow_of(write.asker);
+    const Flow flow = flow_of(write.requester);
     // The queue also gets the memory that the window does not use.
     const std::uint64_t window_max = cost_max(config_, answers_, window_eighths);
     const std::uint64_t queue_max =
@@ -130,14 +130,14 @@ void Writes::drop_unwanted(Instant now) {
     if (checks_connections || !cancellations_.empty()) {
         const Cancellations cancelled = std::exchange(cancellations_, {});
         const auto is_unwanted = [&](const PendingWrite& write) {
-            return cancelled.contains(write.asker) ||
-                   (checks_connections && !answers_.is_connected(write.asker));
+            return cancelled.contains(write.requester) ||
+                   (checks_connections && !answers_.is_connected(write.requester));
         };
         for (const QueuedWrite& queued :
              queue_.take_if([&](const QueuedWrite& each) { return is_unwanted(each.write); }))
-            answers_.release(queued.write.asker, queued.write.bytes);
+            answers_.release(queued.write.requester, queued.write.bytes);
         for (const PendingWrite& write : forwarding_.take_if(is_unwanted))
-            answers_.release(write.asker, write.bytes);
+            answers_.release(write.requester, write.bytes);
         const auto is_unanswered = [&](const PendingWrite& write) {
             return !write.answered && is_unwanted(write);
         };

@@ -122,7 +122,7 @@ wire::Forward Forwarding::take_unsent(Instant now) {
         entry.queued.write.may_be_applied = true;
         const auto left = std::max<std::int64_t>(1, to_milliseconds(entry.queued.write.deadline - now));
         forward.commands.push_back({add_copy(id, entry), static_cast<std::uint32_t>(left), command_of(entry),
-                                    static_cast<std::uint32_t>(flow_of(entry.queued.write.asker).id)});
+                                    static_cast<std::uint32_t>(flow_of(entry.queued.write.requester).id)});
         bytes += entry.queued.write.bytes;
     }
     return forward;

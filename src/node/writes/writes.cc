@@ -27,7 +27,7 @@ machine::Outcome outcome_of_wait(const machine::Campaign& wait) {
 
 }  // namespace
 
-void Writes::serve(Instant now, Asker&& asker, Instant deadline, machine::Command& command) {
+void Writes::serve(Instant now, Requester&& requester, Instant deadline, machine::Command& command) {
     machine::Change& change = command.operation;
     if (auto* grant = std::get_if<machine::LeaseGrant>(&change); grant && !grant->lease)
         grant->lease = draw_lease(now);
@@ -36,43 +36,45 @@ void Writes::serve(Instant now, Asker&& asker, Instant deadline, machine::Comman
         compact && replica_.machine.level() < machine::level_requested_compaction)
         compact->accepts_automatic = false;
     if (std::holds_alternative<machine::LeaseKeepAlive>(change) &&
-        renew_in_memory(now, asker, deadline, command))
+        renew_in_memory(now, requester, deadline, command))
         return;
-    if (machine::answers_records(change) && !answers_.admit_reply(asker)) return;
+    if (machine::answers_records(change) && !answers_.admit_reply(requester)) return;
     if (const auto* txn = std::get_if<machine::Txn>(&change)) {
         if (const auto error = machine::flaw_of(*txn, config_.txn_operations_max))
-            return answers_.error(asker, error->code, error->message);
+            return answers_.error(requester, error->code, error->message);
         // In the log it would be read again by every node, and at every start.
-        if (machine::only_reads(*txn) && !asker.forwarded_by)
-            return reads_.serve_txn(std::move(asker), deadline, command);
+        if (machine::only_reads(*txn) && !requester.forwarded_by)
+            return reads_.serve_txn(std::move(requester), deadline, command);
     }
     if (std::holds_alternative<machine::Campaign>(change) && !reads_.lock_queues().can_admit())
         return answers_.overloaded(
-            asker, "the member has too many candidates waiting; try again later, or another member");
+            requester, "the member has too many candidates waiting; try again later, or another member");
     if (const auto* campaign = std::get_if<machine::Campaign>(&change); campaign && campaign->token)
-        return reads_.lock_queues().add(std::move(asker), deadline, outcome_of_wait(*campaign));
-    if (const auto refusal = refusal_by_level(now, asker, change)) return answers_.error(asker, *refusal);
+        return reads_.lock_queues().add(std::move(requester), deadline, outcome_of_wait(*campaign));
+    if (const auto refusal = refusal_by_level(now, requester, change))
+        return answers_.error(requester, *refusal);
     // The repeat of an applied write needs no space, and its sender would wait in vain for the outcome.
     if (const auto refusal = full_disk_.refusal_of_write(now, change);
         refusal && !(command.client && replica_.machine.saved_outcome(command.client, command.sequence)))
-        return answers_.error(asker, *refusal);
+        return answers_.error(requester, *refusal);
 
     const auto bytes = wire::command_bytes_max(command);
     if (constexpr std::size_t bytes_max = wire::limits::entry_bytes_max - wire::limits::frame_overhead;
         bytes > bytes_max && machine::level_of(change) >= machine::level_long_transactions)
-        return answers_.error(asker, wire::too_large("txn, as the log stores it", bytes, bytes_max));
-    if (!answers_.admit_request(asker, bytes)) return;
-    admit(now, command, {std::move(asker), deadline, static_cast<std::uint32_t>(bytes)});
+        return answers_.error(requester, wire::too_large("txn, as the log stores it", bytes, bytes_max));
+    if (!answers_.admit_request(requester, bytes)) return;
+    admit(now, command, {std::move(requester), deadline, static_cast<std::uint32_t>(bytes)});
 }
 
 // The renewal counts from now on, and is acknowledged once a quorum has confirmed that this node leads.
 // Returns false if the keep-alive must go through the log, which also denies and audits it.
-bool Writes::renew_in_memory(Instant now, Asker& asker, Instant deadline, const machine::Command& command) {
+bool Writes::renew_in_memory(Instant now, Requester& requester, Instant deadline,
+                             const machine::Command& command) {
     if (command.by && !replica_.machine.check_permission(command)) return false;
     const LeaseId lease = std::get<machine::LeaseKeepAlive>(command.operation).lease;
     const auto ttl = delegated_leases_.renew(now, lease);
     if (!ttl) return false;
-    reads_.serve_renewal(std::move(asker), deadline,
+    reads_.serve_renewal(std::move(requester), deadline,
                          {replica_.role.term, replica_.machine.revision(), {lease, *ttl}});
     return true;
 }
@@ -84,11 +86,11 @@ void Writes::record(Instant now, const machine::UseToken& token) {
 
 // An older release would exit at an entry that it cannot read. A forwarded write has passed this check at its
 // sender, against a prefix of the same log.
-std::optional<Error> Writes::refusal_by_level(Instant now, const Asker& asker,
+std::optional<Error> Writes::refusal_by_level(Instant now, const Requester& requester,
                                               const machine::Change& change) const {
     if (mutated(Mutant::entry_above_the_level)) return std::nullopt;
     const machine::Level needed = machine::level_of(change), level = replica_.machine.level();
-    if (needed <= level || asker.forwarded_by) return std::nullopt;
+    if (needed <= level || requester.forwarded_by) return std::nullopt;
     const std::string older = members_.names_below(now, needed);
     if (const machine::Level held = members_.held_level(); held && held < needed)
         return Error{Code::unsupported,
@@ -171,22 +173,22 @@ void Writes::on_forward(Instant now, NodeId from, wire::Forward& forward) {
         // first refusal is final, also after it has stepped down.
         const bool has_led = names_term && forward.term == led_term_;
         const bool is_repeat = has_led && duplicates_.has_seen(now, from, forward.origin, id);
-        Asker asker{.forwarded_by = from,
-                    .id = id,
-                    .asks_once = has_led && !is_repeat,
-                    .by = command.by,
-                    .connection = connection};
+        Requester requester{.forwarded_by = from,
+                            .id = id,
+                            .asks_once = has_led && !is_repeat,
+                            .by = command.by,
+                            .connection = connection};
         const Duration left = std::chrono::milliseconds{timeout_ms} - delay;
         if (!is_for_this) {
             sometimes(Sometimes::forward_to_no_leader);
-            answers_.error(asker, Code::unavailable, "the member that it was forwarded to does not lead");
+            answers_.error(requester, Code::unavailable, "the member that it was forwarded to does not lead");
         } else if (is_repeat) {
             sometimes(Sometimes::repeated_forward_passed_over);
         } else if (left <= Duration{}) {
             sometimes(Sometimes::forwarded_write_arrived_too_late);
-            answers_.error(asker, Code::unavailable, "the write has reached it too late");
+            answers_.error(requester, Code::unavailable, "the write has reached it too late");
         } else {
-            serve(now, std::move(asker), config_.deadline(now, left), command);
+            serve(now, std::move(requester), config_.deadline(now, left), command);
         }
     }
 }
@@ -243,7 +245,7 @@ void Writes::propose_keys(Instant now) {
 
 void Writes::propose_own(Instant now, machine::Change change) {
     proposals_.add(machine::without_session(std::move(change)),
-                   {.asker = {}, .deadline = never, .answered = true}, clock_.at(now));
+                   {.requester = {}, .deadline = never, .answered = true}, clock_.at(now));
 }
 
 Instant Writes::deadline(Instant now) const {
@@ -337,7 +339,7 @@ void Writes::stopped_leading() {
         refuse_unproposed(write, deposed);
     // The queued writes of this node's own clients go to the next leader.
     for (const QueuedWrite& queued :
-         queue_.take_if([](const QueuedWrite& each) { return bool(each.write.asker.forwarded_by); }))
+         queue_.take_if([](const QueuedWrite& each) { return bool(each.write.requester.forwarded_by); }))
         refuse_unproposed(queued.write, deposed);
     Code code = Code::outcome_unknown;
     if (mutated(Mutant::outcome_failed_though_proposed)) code = Code::unavailable;
@@ -403,28 +405,28 @@ std::size_t Writes::apply(Instant now, const raft::Entry& entry) {
 // A refusal by the machine is about this copy of the write only.
 void Writes::answer_applied(const PendingWrite& write, const machine::Command& command,
                             const machine::Outcome& outcome) {
-    if (audit_.logs(write.asker)) audit_.answered(write.asker, command, outcome);
+    if (audit_.logs(write.requester)) audit_.answered(write.requester, command, outcome);
     if (!alarms_.is_trusted()) {
-        answers_.error(write.asker, Code::outcome_unknown, alarms_.why_untrusted());
+        answers_.error(write.requester, Code::outcome_unknown, alarms_.why_untrusted());
     } else if (machine::is_evaluated(outcome.code) || !write.may_be_applied) {
         answer_or_wait(write, outcome, explain_write(outcome.code, replica_.machine, command));
     } else {
-        answers_.error(write.asker, Code::outcome_unknown,
+        answers_.error(write.requester, Code::outcome_unknown,
                        "an earlier copy of the write may or may not be applied");
     }
-    answers_.release(write.asker, write.bytes);
+    answers_.release(write.requester, write.bytes);
 }
 
 // A request for a lock has put its key into the queue. The client's own node answers when that key is first.
 void Writes::answer_or_wait(const PendingWrite& write, const machine::Outcome& outcome,
                             std::string_view explanation) {
-    const bool is_queued = write.asker.type == wire::RequestType::campaign && !write.asker.forwarded_by &&
-                           outcome.answer != nullptr &&
+    const bool is_queued = write.requester.type == wire::RequestType::campaign &&
+                           !write.requester.forwarded_by && outcome.answer != nullptr &&
                            std::holds_alternative<machine::CampaignAnswer>(outcome.answer->body);
-    if (!is_queued) return answers_.outcome(write.asker, outcome, explanation);
+    if (!is_queued) return answers_.outcome(write.requester, outcome, explanation);
     if (!alarms_.is_trusted())
-        return answers_.error(write.asker, Code::outcome_unknown, alarms_.why_untrusted());
-    reads_.lock_queues().add(write.asker, write.deadline, outcome);
+        return answers_.error(write.requester, Code::outcome_unknown, alarms_.why_untrusted());
+    reads_.lock_queues().add(write.requester, write.deadline, outcome);
 }
 
 void Writes::on_forward_reply(Instant now, const wire::ForwardReply& reply) {
@@ -459,9 +461,10 @@ void Writes::answer_forwarded(Instant now) {
     for (const auto& [queued, answer] : forwarding_.take_answered(is_applied)) {
         const PendingWrite& write = queued.write;
         note_completed(now, write);
-        if (audit_.logs(write.asker)) audit_.answered(write.asker, queued.command.view(), answer.outcome);
+        if (audit_.logs(write.requester))
+            audit_.answered(write.requester, queued.command.view(), answer.outcome);
         answer_or_wait(write, answer.outcome, answer.message);
-        answers_.release(write.asker, write.bytes);
+        answers_.release(write.requester, write.bytes);
     }
 }
 

@@ -49,7 +49,7 @@ class Writes {
           pace_(pace),
           overload_(overload) {}
 
-    void serve(Instant now, Asker&& asker, Instant deadline, machine::Command& command);
+    void serve(Instant now, Requester&& requester, Instant deadline, machine::Command& command);
     void record(Instant now, const machine::UseToken& token);
     void cancel(const Route& route, std::uint64_t request) { cancellations_.add(route, request); }
     [[nodiscard]] const Cancellations& cancellations() const { return cancellations_; }
@@ -87,10 +87,10 @@ class Writes {
     [[nodiscard]] Instant deadline(Instant now) const;
 
   private:
-    [[nodiscard]] std::optional<Error> refusal_by_level(Instant now, const Asker& asker,
+    [[nodiscard]] std::optional<Error> refusal_by_level(Instant now, const Requester& requester,
                                                         const machine::Change& change) const;
     [[nodiscard]] LeaseId draw_lease(Instant now);
-    [[nodiscard]] bool renew_in_memory(Instant now, Asker& asker, Instant deadline,
+    [[nodiscard]] bool renew_in_memory(Instant now, Requester& requester, Instant deadline,
                                        const machine::Command& command);
 
     // dispatch.cc
