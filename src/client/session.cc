@@ -264,8 +264,9 @@ Session::Patience Session::patience_of(Instant now, EndpointId endpoint, const C
     const bool is_watch = call.operation.is_watch();
     if (options_.has_lossless_link || (call.operation.is_write() && now < lists(endpoint).busy_until)) {
         const Duration left = call.deadline - now;
-        const Duration hold = left - std::min<Duration>(left / 10, reply_margin_max);
-        return {call.deadline, is_watch ? std::min(hold, options_.watch_wait) : hold, !is_watch};
+        const Duration server_timeout = left - std::min<Duration>(left / 10, reply_margin_max);
+        return {call.deadline, is_watch ? std::min(server_timeout, options_.watch_wait) : server_timeout,
+                !is_watch};
     }
     // Another try of a very long request would only add to what is slow.
     const auto shares =
@@ -278,10 +279,10 @@ Session::Patience Session::patience_of(Instant now, EndpointId endpoint, const C
     const Duration span = call.timed_out && !one_try
                               ? std::min(call.deadline - now, overlapping_tries_max * longest)
                               : until - now;
-    const Duration hold =
+    const Duration server_timeout =
         span - std::max(span / 10, std::min(span / 4, direct_timeout_.response_time() * 5 / 4));
-    if (call.operation.is_member_change()) return {now + span, hold};  // a node admits few at once
-    return {until, is_watch ? std::min(hold, options_.watch_wait) : hold};
+    if (call.operation.is_member_change()) return {now + span, server_timeout};  // a node admits few at once
+    return {until, is_watch ? std::min(server_timeout, options_.watch_wait) : server_timeout};
 }
 
 void Session::append_request(Instant now, EndpointId endpoint, Slot slot) {
@@ -290,13 +291,13 @@ void Session::append_request(Instant now, EndpointId endpoint, Slot slot) {
     wire::WriteSession session;
     if (call.sequence) session = {options_.client, call.sequence, sequences_.first_unanswered()};
     const std::uint64_t id = calls_.next_id(slot);
-    call.operation.append_to(frame_, id, node_timeout_ms(patience.hold), session);
+    call.operation.append_to(frame_, id, node_timeout_ms(patience.server_timeout), session);
     ++frame_requests_;
     frame_has_call_ = true;
     frame_awaits_ = std::min(frame_awaits_, call.operation.awaited_revision());
     call.asked = endpoint;
     call.held_until =
-        patience.is_last ? now + std::chrono::milliseconds{node_timeout_ms(patience.hold)} : never;
+        patience.is_last ? now + std::chrono::milliseconds{node_timeout_ms(patience.server_timeout)} : never;
     call.outstanding = true;
     call.last_error.reset();
     if (call.tries == 1) call.first_sent_at = now;

@@ -159,8 +159,8 @@ class Session {
 
     struct Patience {  // with a try
         Instant until;
-        Duration hold;         // of it the node may take so much
-        bool is_last = false;  // the try has all the time that the call has left
+        Duration server_timeout;  // the part of the try that the node may take
+        bool is_last = false;     // the try has all the time that the call has left
     };
 
     // session.cc: the way of a call
