@@ -185,7 +185,7 @@ void Node::State::send_replies() {
 
 // Messages leave before the write is queued, so that followers write in parallel with us (thesis 10.2.1).
 void Node::State::carry_out_ready(Instant now) {
-    witnesses.update_brief();
+    witnesses.update_witness_config();
     raft::Ready ready = replica.core.take(std::move(spare_envelopes));
     const Members& members = membership.members();
     for (auto& envelope : ready.send) {

@@ -25,25 +25,26 @@ bool may_come_from_witness(const wire::PeerBody& body) {
 Witnesses::Witnesses(const Config& config, Replica& replica, const Members& members,
                      const HealthMonitor& health, Gate& gate, Alarms& alarms)
     : config_(config), replica_(replica), members_(members), health_(health), gate_(gate), alarms_(alarms) {
-    update_brief();
+    update_witness_config();
 }
 
-void Witnesses::update_brief() {
+void Witnesses::update_witness_config() {
     raft::Core& core = replica_.core;
     if (const auto& record = core.witness_record()) {
-        if (adopted_keys_ == record->brief.keys) return;
-        adopted_keys_ = record->brief.keys;
+        if (adopted_keys_ == record->witness_config.keys) return;
+        adopted_keys_ = record->witness_config.keys;
         if (auto keys = wire::decode_witness_keys(adopted_keys_.view())) gate_.adopt(std::move(*keys));
         return;
     }
     if (core.membership().witnesses.empty()) return;
     const std::uint64_t auth_revision = replica_.machine.auth().state().revision;
-    if (briefed_auth_revision_ == auth_revision && briefed_members_ == core.committed_membership()) return;
-    briefed_auth_revision_ = auth_revision;
-    briefed_members_ = core.committed_membership();
+    if (configured_auth_revision_ == auth_revision && configured_members_ == core.committed_membership())
+        return;
+    configured_auth_revision_ = auth_revision;
+    configured_members_ = core.committed_membership();
     const wire::WitnessKeys keys = gate_.node_keys();
-    core.brief_witnesses({.members = raft::encode(with_few_epochs(briefed_members_)),
-                          .keys = keys.nodes.empty() ? Blob{} : wire::encode_witness_keys(keys)});
+    core.set_witness_config({.members = raft::encode(with_few_epochs(configured_members_)),
+                             .keys = keys.nodes.empty() ? Blob{} : wire::encode_witness_keys(keys)});
 }
 
 std::string Witnesses::names_of(const std::vector<NodeId>& nodes, const char* conjunction) const {

@@ -20,8 +20,8 @@ class Witnesses {
     Witnesses(const Config& config, Replica& replica, const Members& members, const HealthMonitor& health,
               Gate& gate, Alarms& alarms);
 
-    // A member prepares the brief for the case that it leads, and a witness adopts the one that it has got.
-    void update_brief();
+    // A member prepares the WitnessConfig in case it leads, and a witness adopts the one that it has got.
+    void update_witness_config();
     void update_alarm(Instant now);
 
     void on_greeting(NodeId from, const wire::Greeting& greeting);
@@ -38,8 +38,8 @@ class Witnesses {
     Gate& gate_;
     Alarms& alarms_;
 
-    raft::Membership briefed_members_;
-    std::optional<std::uint64_t> briefed_auth_revision_;
+    raft::Membership configured_members_;
+    std::optional<std::uint64_t> configured_auth_revision_;
     Blob adopted_keys_;
 
     NodeId reporter_;  // The witness that has sent version_ and report_.

@@ -222,8 +222,8 @@ void Core::set_room(Room room) {
     state_->room = room;
 }
 
-void Core::brief_witnesses(WitnessBrief brief) {
-    state_->brief = std::move(brief);
+void Core::set_witness_config(WitnessConfig witness_config) {
+    state_->witness_config = std::move(witness_config);
 }
 
 const std::optional<WitnessRecord>& Core::witness_record() const {

@@ -187,7 +187,7 @@ class Core {
     [[nodiscard]] bool has_follower_behind() const;
 
     // A leader passes it on in its records. At each take() it must have the committed_membership().
-    void brief_witnesses(WitnessBrief brief);
+    void set_witness_config(WitnessConfig witness_config);
     [[nodiscard]] const std::optional<WitnessRecord>& witness_record() const;  // of this witness
     // While a witness stands in, only these members may have the newest entries. The leader and the witness
     // know them.

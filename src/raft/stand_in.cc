@@ -83,7 +83,7 @@ void release_useless_holders(State& state, WitnessProgress& witness) {
     send_record(state, witness, {});
 }
 
-void direct(State& state, WitnessProgress& witness, const Reach& reach) {
+void update_record(State& state, WitnessProgress& witness, const Reach& reach) {
     const WitnessRecord& record = witness.latest.record;
     std::vector<NodeId> holders = choose_holders(state, record.holders, reach);
     const EntryId floor = floor_of_next_record(state);
@@ -91,8 +91,8 @@ void direct(State& state, WitnessProgress& witness, const Reach& reach) {
     const bool is_floor_old =
         witness.is_acknowledged && floor != record.floor &&
         state.now - witness.asked >= timeouts_between_floors * state.config.election_timeout_max;
-    if (record.serial != 0 && holders == record.holders && state.brief == record.brief && !restores &&
-        !is_floor_old)
+    if (record.serial != 0 && holders == record.holders && state.witness_config == record.witness_config &&
+        !restores && !is_floor_old)
         return;
     if (holders.empty()) {
         if (floor.term != state.term || reach.alone < floor.index) return;
@@ -138,7 +138,7 @@ void direct_witnesses(State& state) {
     for (WitnessProgress& witness : leadership.witnesses) {
         note_missed_answers(state, witness);
         if (reach.helped) {
-            direct(state, witness, reach);
+            update_record(state, witness, reach);
         } else {
             release_useless_holders(state, witness);
         }

@@ -153,7 +153,7 @@ struct Core::State {
     // witness.cc
     std::optional<WitnessRecord> record;  // of this witness
     std::uint64_t incarnation = 0;        // of this witness's process; random
-    WitnessBrief brief;                   // for the witnesses of this leader
+    WitnessConfig witness_config;         // for the witnesses of this leader
     Term
         counted_in;  // The last heartbeat was of this term, and said that no witness stands in for this node.
 

@@ -32,10 +32,10 @@ struct Entry {
 };
 
 // What a witness needs in place of a log and a state, in order to find and admit the members.
-struct WitnessBrief {
+struct WitnessConfig {
     Blob members{};  // An encoded Membership that is committed, or empty.
     Blob keys{};     // For the node; the core does not read it.
-    friend bool operator==(const WitnessBrief&, const WitnessBrief&) = default;
+    friend bool operator==(const WitnessConfig&, const WitnessConfig&) = default;
 };
 
 // What a leader has a witness store. raft/witness.h has the rules.
@@ -44,7 +44,7 @@ struct WitnessRecord {
     std::uint64_t serial = 0;  // Orders the records of one term, from 1.
     EntryId floor{};
     std::vector<NodeId> holders{};  // Sorted; empty unless the witness stands in.
-    WitnessBrief brief{};
+    WitnessConfig witness_config{};
     friend bool operator==(const WitnessRecord&, const WitnessRecord&) = default;
 };
 

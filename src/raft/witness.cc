@@ -35,7 +35,7 @@ void report_blank_to_candidate(State& state, NodeId candidate, Term term) {
 }
 
 void adopt_members_of_record(State& state) {
-    std::optional<Membership> members = decode_membership(state.record->brief.members.view());
+    std::optional<Membership> members = decode_membership(state.record->witness_config.members.view());
     if (!members || *members == state.membership()) return;
     state.memberships = Memberships(std::move(*members), Index{});
     state.has_new_members = true;
@@ -118,9 +118,9 @@ void send_record(State& state, WitnessProgress& witness, std::vector<NodeId> hol
         if (!before.holders.empty()) witness.former_holders = before.holders;
         witness.has_stored_holders = mutated(Mutant::witness_counted_before_ack);
     }
-    witness.latest = {
-        {state.term, before.serial + 1, floor_of_next_record(state), std::move(holders), state.brief},
-        confirmed_incarnation(state, witness)};
+    witness.latest = {{state.term, before.serial + 1, floor_of_next_record(state), std::move(holders),
+                       state.witness_config},
+                      confirmed_incarnation(state, witness)};
     witness.asked = state.now;
     witness.is_acknowledged = false;
     witness.unacknowledged_since = std::min(witness.unacknowledged_since, state.now);

@@ -62,7 +62,7 @@ struct Greeting {
     WitnessReport report{};  // of a witness
 };
 
-// The public keys of the members and the cluster, for raft::WitnessBrief::keys.
+// The public keys of the members and the cluster, for raft::WitnessConfig::keys.
 struct WitnessKeys {
     std::uint64_t auth_revision = 0;
     std::vector<NamedKey> nodes{};

@@ -181,7 +181,8 @@ bool FoundingGuard::is_witness_of_lost_cluster(const wire::PeerHeader& header) {
 // witness judges its own history by the epochs of the record, as that leader will.
 bool FoundingGuard::continues_history(const raft::WitnessRecord& record,
                                       const wire::LogIdentity& leader) const {
-    const std::optional<raft::Membership> members = raft::decode_membership(record.brief.members.view());
+    const std::optional<raft::Membership> members =
+        raft::decode_membership(record.witness_config.members.view());
     const std::vector<wire::Epoch> offered = members ? wire::epochs_of(*members) : std::vector<wire::Epoch>{};
     if (offered.empty() || epochs().empty()) return true;  // Leaders before 0.29 send no epochs.
     const wire::LogIdentity own = identity();

@@ -67,15 +67,15 @@ void holders_field(auto& io, auto& holders) {
 }
 
 void fields(auto& io, Of<raft::WitnessRecord> auto& record) {
-    const raft::WitnessBrief& brief = record.brief;
+    const raft::WitnessConfig& config = record.witness_config;
     io("record_term", record.term);
     io("serial", record.serial);
     io("floor_term", record.floor.term);
     io("floor_index", record.floor.index);
     holders_field(io, record.holders);
-    io("members", record.brief.members);
-    io.require(brief.members.empty() || checked_membership(brief.members.view()), "members: no membership");
-    io("keys", record.brief.keys);
+    io("members", record.witness_config.members);
+    io.require(config.members.empty() || checked_membership(config.members.view()), "members: no membership");
+    io("keys", record.witness_config.keys);
 }
 
 void fields(auto& io, Of<raft::HardState> auto& state) {
