@@ -252,12 +252,12 @@ Finish replace(const Globals& globals, const ReplaceFlags& flags) {
     for (std::string told;;) {
         const auto members = client::roster(client);
         const Member* successor = members.ok() ? named(*members, flags.new_member) : nullptr;
-        Error obstacle =
+        Error refusal =
             members.ok() ? Error{Code::not_caught_up, flags.new_member + " has not joined"} : members.error();
         if (successor != nullptr) holder.examine(client, *members, successor->id);
         const bool awaits_history = successor != nullptr && holder.is_being_copied();
         if (awaits_history) {
-            obstacle.message = "the other members still copy the history on disk of " + flags.old_member;
+            refusal.message = "the other members still copy the history on disk of " + flags.old_member;
         } else if (successor != nullptr) {
             const auto replaced = client::change_roster(client, {.kind = MemberChangeKind::replace,
                                                                  .member = *old_member,
@@ -269,13 +269,13 @@ Finish replace(const Globals& globals, const ReplaceFlags& flags) {
                             "Member " + flags.old_member + " replaced by " + flags.new_member +
                                 " in cluster " + hex_number(replaced->header.cluster.value),
                             *replaced);
-            obstacle = replaced.error();
-            may_complete = may_complete || obstacle.code == Code::timeout;
+            refusal = replaced.error();
+            may_complete = may_complete || refusal.code == Code::timeout;
         }
-        const Category category = category_of(obstacle.code);
-        const bool may_pass = obstacle.code == Code::not_caught_up || category == Category::unavailable ||
+        const Category category = category_of(refusal.code);
+        const bool may_pass = refusal.code == Code::not_caught_up || category == Category::unavailable ||
                               category == Category::overloaded || category == Category::outcome_unknown;
-        if (!may_pass || monotonic_now() >= until) return fail(obstacle);
+        if (!may_pass || monotonic_now() >= until) return fail(refusal);
         if (members.ok()) {
             const std::string state = state_of_replacement(client, *members, flags) +
                                       (awaits_history ? ", and copies the history on disk" : "");

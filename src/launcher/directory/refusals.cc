@@ -27,11 +27,11 @@ std::string shell_word(const fs::path& path) {
 }
 
 // A conversion reads only the database, so it is no remedy while that may lack writes.
-std::string holds_etcds_data(const fs::path& dir, const std::optional<Error>& obstacle = {}) {
-    std::string refusal = dir.native() + " holds etcd's data" +
-                          (obstacle ? ", which cannot be taken over: " + obstacle->message : "");
-    if (obstacle && obstacle->code != Code::unsupported) return refusal;
-    return refusal + "\nTo convert the keys of API v3 instead, stop etcd, and run:\n" +
+std::string holds_etcds_data(const fs::path& dir, const std::optional<Error>& refusal = {}) {
+    std::string text = dir.native() + " holds etcd's data" +
+                       (refusal ? ", which cannot be taken over: " + refusal->message : "");
+    if (refusal && refusal->code != Code::unsupported) return text;
+    return text + "\nTo convert the keys of API v3 instead, stop etcd, and run:\n" +
            "  kvctl snapshot convert " + shell_word(dir / "member/snap/db") + " etcd.kvb\n" + "  mv " +
            shell_word(dir / "member") + " etcd-member\n" + "  kvctl snapshot restore etcd.kvb --data-dir " +
            shell_word(dir / node_name) + "\n" +

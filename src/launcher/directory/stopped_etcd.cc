@@ -13,11 +13,11 @@
 namespace kvbus::launcher {
 namespace {
 
-Error obstacle(const std::string& clause) {
+Error refusal(const std::string& clause) {
     return {Code::unsupported, clause};
 }
 
-Error obstacle_with_remedy(const std::string& clause) {
+Error refusal_with_remedy(const std::string& clause) {
     return {Code::unavailable, clause};
 }
 
@@ -112,7 +112,7 @@ Result<LogEnd> read_log_end(std::span<const WalSegment> log, std::uint64_t index
     while (log.size() > 1 && first_index_of(log[1]) <= index)
         log = log.subspan(1);
     if (log.empty() || first_index_of(log.front()) > index + 1)
-        return obstacle("its log is missing, or newer than its database; is --wal-dir set as it was?");
+        return refusal("its log is missing, or newer than its database; is --wal-dir set as it was?");
     LogEnd end;
     const auto visit = [&](WalRecordType type, const bolt::ProtobufFields& data) {
         if (type == metadata_record) {
@@ -125,7 +125,7 @@ Result<LogEnd> read_log_end(std::span<const WalSegment> log, std::uint64_t index
     };
     for (const WalSegment& segment : log)
         if (!visit_wal(segment.bytes, visit))
-            return obstacle_with_remedy(
+            return refusal_with_remedy(
                 "its log ends in a torn or damaged record; start etcd, and stop it again");
     return end;
 }
@@ -151,14 +151,14 @@ Result<EtcdMember> member_record(std::string_view database, std::uint64_t id) {
         return Result<void>{};
     };
     if (reader && reader->for_each_in("members", look)) return found;
-    return obstacle("its database is missing or damaged");
+    return refusal("its database is missing or damaged");
 }
 
 }  // namespace
 
 Result<RestoredCluster> check_stopped_etcd(const StoppedEtcd& files) {
     std::optional<Configuration> configuration = configuration_in(files.raft_snapshot);
-    if (!configuration) return obstacle("its newest file member/snap/*.snap is damaged");
+    if (!configuration) return refusal("its newest file member/snap/*.snap is damaged");
     const Result<LogEnd> end =
         read_log_end(files.log, std::min(files.applied, configuration->index), files.applied);
     if (!end) return end.error();
@@ -166,17 +166,17 @@ Result<RestoredCluster> check_stopped_etcd(const StoppedEtcd& files) {
         if (const auto change = bolt::fields_in(bytes); change && index > configuration->index)
             configuration->apply(*change);
     if (configuration->members.size() > 1)
-        return obstacle("its cluster has " + std::to_string(configuration->members.size()) + " members");
+        return refusal("its cluster has " + std::to_string(configuration->members.size()) + " members");
     if (!configuration->members.contains(end->member) ||
         end->last_index < std::max(files.applied, configuration->index))
-        return obstacle("this member was removed, or its database and its log do not belong together");
+        return refusal("this member was removed, or its database and its log do not belong together");
     if (has_corruption_alarm(files.database))
-        return obstacle_with_remedy(
+        return refusal_with_remedy(
             "it has the alarm CORRUPT; start etcd, check its data, and run 'etcdctl alarm disarm'");
     if (end->has_v2_keys || files.raft_snapshot.find(R"("Path":"/1/)") != std::string_view::npos)
-        return obstacle("it has keys of API v2, which kvbus does not serve");
+        return refusal("it has keys of API v2, which kvbus does not serve");
     if (end->has_unapplied_write)
-        return obstacle_with_remedy(
+        return refusal_with_remedy(
             "its log has writes that its database may lack; start etcd, put a key, and stop it");
     const Result<EtcdMember> member = member_record(files.database, end->member);
     if (!member) return member.error();

@@ -226,7 +226,7 @@ Result<void> Exporter::write(node::FinalState& state) {
         if (monotonic_now() > deadline) return too_slow;
     if (const auto& damage = state.machine.damage()) return Error{Code::damaged, *damage};
     for (const Instant began = monotonic_now(); file->size() < writer.size();) {
-        if (is_hopeless(file->size(), writer.size(), monotonic_now() - began, deadline - began))
+        if (will_miss_deadline(file->size(), writer.size(), monotonic_now() - began, deadline - began))
             return too_slow;
         if (Result<void> written = file->append(writer.next(export_piece_bytes)); !written) return written;
     }

@@ -49,8 +49,8 @@ constexpr double slowest_disk_rate = 10e6;
 }
 
 // Whether a running export that has written `done` of `total` bytes in `elapsed` is clearly too slow.
-[[nodiscard]] inline bool is_hopeless(std::uint64_t done, std::uint64_t total, Duration elapsed,
-                                      Duration allowed) {
+[[nodiscard]] inline bool will_miss_deadline(std::uint64_t done, std::uint64_t total, Duration elapsed,
+                                             Duration allowed) {
     constexpr int first_share = 10;  // Before this share of the time has passed, one stall would mislead.
     constexpr double margin = 1.5;
     if (elapsed > allowed) return true;

@@ -76,7 +76,7 @@ void MemberChanges::on_change_reply(Instant now, const wire::ChangeReply& reply)
         pending->index = reply.index;
         return;
     }
-    pending->obstacle = {reply.code, reply.message};
+    pending->refusal = {reply.code, reply.message};
     pending->stage = Stage::here;
     pending->next_try = reply.code == Code::unavailable ? now + try_again_after : never;
 }
@@ -119,7 +119,7 @@ Result<void> MemberChanges::check_level(Instant now, const MemberChange& change)
 
 void MemberChanges::try_change(Instant now, Pending& pending) {
     if (const Result<void> possible = check_level(now, pending.change); !possible) {
-        pending.obstacle = possible.error();
+        pending.refusal = possible.error();
         pending.next_try = never;
         return;
     }
@@ -130,7 +130,7 @@ void MemberChanges::try_change(Instant now, Pending& pending) {
             tried = pending.change.kind == MemberChangeKind::lead ? hand_over(now, pending)
                                                                   : reconfigure(now, pending);
         if (tried.ok()) return;
-        pending.obstacle = tried.error();
+        pending.refusal = tried.error();
         pending.next_try = may_pass(now, pending) ? now + try_again_after : never;
         return;
     }
@@ -138,18 +138,19 @@ void MemberChanges::try_change(Instant now, Pending& pending) {
     if (!replica_.role.leader || pending.requester.forwarded_by) return;
     const auto left = std::max<std::int64_t>(1, to_milliseconds(pending.deadline - now));
     pending.stage = Stage::at_leader;
-    pending.obstacle = {Code::timeout,
-                        "the change of members is not complete yet, and goes on if the leader took it up; "
-                        "'kvctl member list' shows how far it is"};
+    pending.refusal = {Code::timeout,
+                       "the change of members is not complete yet, and goes on if the leader took it up; "
+                       "'kvctl member list' shows how far it is"};
     peers_.send(replica_.role.leader,
                 wire::ForwardedChange{pending.id, static_cast<std::uint32_t>(left), pending.change,
                                       pending.requester.by, pending.rules});
 }
 
-// Whether the obstacle may go away by itself. A voter that has just started greets the others and serves its
-// clients before the leader has connected to it, so a change that follows the start must wait for its reply.
+// Whether the reason for the refusal may go away by itself. A voter that has just started greets the others
+// and serves its clients before the leader has connected to it, so a change that follows the start must wait
+// for its reply.
 bool MemberChanges::may_pass(Instant now, Pending& pending) const {
-    if (pending.obstacle.code != Code::quorum_at_risk) return pending.obstacle.code == Code::unavailable;
+    if (pending.refusal.code != Code::quorum_at_risk) return pending.refusal.code == Code::unavailable;
     // The other half of the time is for the refusal to reach a member that has forwarded the change.
     const Duration wait = std::min(config_.raft.election_timeout_max, (pending.deadline - now) / 2);
     if (pending.quorum_awaited_until == never) pending.quorum_awaited_until = now + wait;
@@ -159,9 +160,9 @@ bool MemberChanges::may_pass(Instant now, Pending& pending) const {
 Result<void> MemberChanges::hand_over(Instant now, Pending& pending) {
     if (pending.change.member == config_.self) return {};
     pending.next_try = now + ask_leader_again_after;
-    pending.obstacle = {Code::timeout,
-                        "that member was told to lead, and has not taken over yet; 'kvctl endpoint status "
-                        "--cluster' shows who leads"};
+    pending.refusal = {Code::timeout,
+                       "that member was told to lead, and has not taken over yet; 'kvctl endpoint status "
+                       "--cluster' shows who leads"};
     return replica_.core.hand_over(now, pending.change.member);
 }
 
@@ -188,9 +189,9 @@ Result<void> MemberChanges::reconfigure(Instant now, Pending& pending) {
         pending.index = entry->index;
     }
     pending.stage = Stage::in_log;
-    pending.obstacle = {Code::timeout,
-                        "the change of members is under way, and not complete yet: too few of the old or of "
-                        "the new voters answer; 'kvctl member list' shows how far it is"};
+    pending.refusal = {Code::timeout,
+                       "the change of members is under way, and not complete yet: too few of the old or of "
+                       "the new voters answer; 'kvctl member list' shows how far it is"};
     return {};
 }
 
@@ -254,7 +255,7 @@ std::optional<Error> MemberChanges::result_of(Instant now, const Pending& pendin
     if (is_done || (leads_now && (replica_.leads() || now >= pending.deadline)) || has_removed_itself)
         return Error{Code::ok, {}};
     const bool is_final = pending.next_try == never && pending.stage == Stage::here;
-    if (is_final || now >= pending.deadline) return pending.obstacle;
+    if (is_final || now >= pending.deadline) return pending.refusal;
     return std::nullopt;
 }
 

@@ -54,7 +54,7 @@ class MemberChanges {
         Index index{};
         Instant quorum_awaited_until = never;  // Set when the change first finds too few voters.
         bool has_led = false;  // The target of a leadership transfer has led since the request.
-        Error obstacle{Code::unavailable, "there is no leader to change the members"};
+        Error refusal{Code::unavailable, "there is no leader to change the members"};
     };
     [[nodiscard]] std::optional<Error> result_of(Instant now, const Pending& pending) const;
     [[nodiscard]] bool is_superseded(const Pending& pending) const;

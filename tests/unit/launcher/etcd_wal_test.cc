@@ -104,7 +104,7 @@ class EtcdToTakeOver : public testing::Test {
     void change_members(std::uint64_t index, std::uint64_t change, std::uint64_t member) {
         add_entry(index, number_field(2, change) + number_field(3, member), 1);
     }
-    [[nodiscard]] std::string obstacle(const std::string& name = "0-0.wal", std::size_t cut_bytes = 0) const {
+    [[nodiscard]] std::string refusal(const std::string& name = "0-0.wal", std::size_t cut_bytes = 0) const {
         const std::string wal = wal_of(records_), database = bolt::file_with({{"members", {}}});
         const auto cluster = check_stopped_etcd(
             {database, 5, raft_snapshot_, {{name, std::string_view(wal).substr(0, wal.size() - cut_bytes)}}});
@@ -116,17 +116,17 @@ class EtcdToTakeOver : public testing::Test {
 };
 
 TEST_F(EtcdToTakeOver, MayHaveOnlyHarmlessEntriesBeyondItsDatabase) {
-    EXPECT_NE(obstacle().find("do not belong together"), std::string::npos);
+    EXPECT_NE(refusal().find("do not belong together"), std::string::npos);
     add_entry(5, bytes_field(4, "put"));
     add_entry(6, "");
     add_entry(7, bytes_field(2, "PUT") + bytes_field(3, "/0/members/8/attributes"));
     add_entry(8, number_field(1, 77) + bytes_field(10, ""));
-    EXPECT_EQ(obstacle(), "");
-    EXPECT_NE(obstacle("0-0.wal", 8).find("torn"), std::string::npos);
-    EXPECT_NE(obstacle("1-7.wal").find("newer than its database"), std::string::npos);
+    EXPECT_EQ(refusal(), "");
+    EXPECT_NE(refusal("0-0.wal", 8).find("torn"), std::string::npos);
+    EXPECT_NE(refusal("1-7.wal").find("newer than its database"), std::string::npos);
     for (const std::string& write : {bytes_field(4, "put"), bytes_field(10, number_field(1, 1))}) {
         add_entry(9, write);
-        EXPECT_NE(obstacle().find("has writes"), std::string::npos);
+        EXPECT_NE(refusal().find("has writes"), std::string::npos);
         records_.pop_back();
     }
 }
@@ -137,16 +137,16 @@ TEST_F(EtcdToTakeOver, IsTheOnlyMemberByItsRaftSnapshotAndLog) {
     raft_snapshot_ = number_field(1, storage::hardware_crc32c(0, snapshot.data(), snapshot.size())) +
                      bytes_field(2, snapshot);
     change_members(5, removal, 9);
-    EXPECT_EQ(obstacle(), "");
+    EXPECT_EQ(refusal(), "");
     add_entry(5, "");  // A later leader has replaced the removal.
-    EXPECT_EQ(obstacle(), "its cluster has 2 members");
+    EXPECT_EQ(refusal(), "its cluster has 2 members");
     change_members(4, removal, 9);
     change_members(5, learner, 10);
-    EXPECT_EQ(obstacle(), "its cluster has 2 members");
+    EXPECT_EQ(refusal(), "its cluster has 2 members");
     change_members(5, removal, 8);
-    EXPECT_NE(obstacle().find("was removed"), std::string::npos);
+    EXPECT_NE(refusal().find("was removed"), std::string::npos);
     raft_snapshot_.back() ^= 1;
-    EXPECT_NE(obstacle().find("is damaged"), std::string::npos);
+    EXPECT_NE(refusal().find("is damaged"), std::string::npos);
 }
 
 }  // namespace

@@ -16,10 +16,10 @@ TEST(ExportForecast, CountsTheDiskAndTheKeys) {
 }
 
 TEST(ExportForecast, GivesUpEarlyOnlyWhenFarBehind) {
-    EXPECT_FALSE(is_hopeless(0, 100, seconds{1}, seconds{20}));
-    EXPECT_FALSE(is_hopeless(12, 100, seconds{3}, seconds{20}));
-    EXPECT_TRUE(is_hopeless(9, 100, seconds{3}, seconds{20}));
-    EXPECT_TRUE(is_hopeless(99, 100, seconds{21}, seconds{20}));
+    EXPECT_FALSE(will_miss_deadline(0, 100, seconds{1}, seconds{20}));
+    EXPECT_FALSE(will_miss_deadline(12, 100, seconds{3}, seconds{20}));
+    EXPECT_TRUE(will_miss_deadline(9, 100, seconds{3}, seconds{20}));
+    EXPECT_TRUE(will_miss_deadline(99, 100, seconds{21}, seconds{20}));
 }
 
 }  // namespace

@@ -110,7 +110,7 @@ class ErasureWait {
         }
         if (member && is_advancing(*member, advance)) advance = {member->applied, member->files_to_erase};
         if (monotonic_now() - advance.time < patience()) return false;
-        give_up(before.name, member ? obstacle_of(*member) : member.error());
+        give_up(before.name, member ? refusal_of(*member) : member.error());
         return true;
     }
 
@@ -124,7 +124,7 @@ class ErasureWait {
         return std::max<Duration>(globals_.timeout, std::chrono::seconds{30});
     }
 
-    [[nodiscard]] Error obstacle_of(const wire::NodeStatus& member) const {
+    [[nodiscard]] Error refusal_of(const wire::NodeStatus& member) const {
         if (!member.alarms.empty()) return {Code::unavailable, member.alarms.front().message};
         return {Code::unavailable, member.erasures < erasure_
                                        ? "it does not catch up"
