@@ -33,8 +33,8 @@ void add_flags(CLI::App& app, DiffFlags& flags) {
 }
 
 std::string change_text(const Change& change, const PrintOptions& print, values::ValuePrinter& decoded) {
-    const KeyValue* before = change.before ? &*change.before : nullptr;
-    const KeyValue* after = change.after ? &*change.after : nullptr;
+    const KeyValue* before = change.current ? &*change.current : nullptr;
+    const KeyValue* after = change.target ? &*change.target : nullptr;
     if (decoded.should_decode(before) || decoded.should_decode(after))
         return change_heading(change, false) + "\n" + decoded.change(before, after);
     return is_json(print.format) ? change_json(change, print.text) : change_line(change, print.hex);

@@ -44,24 +44,24 @@ Result<std::optional<Change>> RevisionDiff::next() {
 }
 
 std::string change_heading(const Change& change, bool hex) {
-    const std::string& key = (change.before ? change.before : change.after)->key;
-    const std::string sign = !change.before ? "+ " : !change.after ? "- " : "~ ";
+    const std::string& key = (change.current ? change.current : change.target)->key;
+    const std::string sign = !change.current ? "+ " : !change.target ? "- " : "~ ";
     return sign + (hex ? hex_bytes(key) : go_quoted(key));
 }
 
 std::string change_line(const Change& change, bool hex) {
     const auto form = [&](const std::string& bytes) { return hex ? hex_bytes(bytes) : go_quoted(bytes); };
     std::string line = change_heading(change, hex);
-    if (change.before) line += " " + form(change.before->value);
-    if (change.after) line += " " + form(change.after->value);
+    if (change.current) line += " " + form(change.current->value);
+    if (change.target) line += " " + form(change.target->value);
     return line + "\n";
 }
 
 std::string change_json(const Change& change, bool text) {
     JsonObject object;
-    object.add("change", std::string(!change.before ? "added" : !change.after ? "removed" : "changed"));
-    if (change.before) object.add_raw("before", json_entry(*change.before, text));
-    if (change.after) object.add_raw("after", json_entry(*change.after, text));
+    object.add("change", std::string(!change.current ? "added" : !change.target ? "removed" : "changed"));
+    if (change.current) object.add_raw("before", json_entry(*change.current, text));
+    if (change.target) object.add_raw("after", json_entry(*change.target, text));
     return object.text() + "\n";
 }
 

@@ -11,13 +11,15 @@
 
 namespace kvbus::kvctl {
 
+// The step from one state of a key to another. An undo leads from the present to the wanted state, and a diff
+// from its first revision to its second.
 struct Change {
-    std::optional<KeyValue> before;  // none: the key was added
-    std::optional<KeyValue> after;   // none: it was removed
+    std::optional<KeyValue> current;  // none: the key is added
+    std::optional<KeyValue> target;   // none: the key is removed
 };
 
 [[nodiscard]] inline const std::string& key_of(const Change& change) {
-    return (change.before ? change.before : change.after)->key;
+    return (change.current ? change.current : change.target)->key;
 }
 
 // The next entries in byte order of their keys; none left: an empty page.

@@ -68,7 +68,7 @@ std::string undone(const std::string& present, const std::string& mistake, const
     Candidate only = candidate(key, present, wanted);
     only.mistake.emplace(record(key, mistake));
     const RevertPlan plan = planned({only});
-    if (!plan.objects.empty()) return plan.objects[0].after ? plan.objects[0].after->value : "deleted";
+    if (!plan.objects.empty()) return plan.objects[0].target ? plan.objects[0].target->value : "deleted";
     return plan.omitted.empty() ? "unchanged" : omission_text(plan.omitted.begin()->first, 1);
 }
 std::string omitted(Omission reason) {
@@ -246,7 +246,7 @@ TEST(UndoOfADeletion, WritesOwnersFirstAndGoesOnAfterAnInterruption) {
 TEST(UndoOfAnObject, ToleratesAWriteOfTheStatusAfterThePlan) {
     const Change change{record("k", deployment(2, 1, "bad", "old")),
                         record("k", deployment(3, 1, "good", "old"))};
-    EXPECT_EQ(replanned(change, record("k", deployment(2, 1, "bad", "new"))).value().after->value,
+    EXPECT_EQ(replanned(change, record("k", deployment(2, 1, "bad", "new"))).value().target->value,
               deployment(3, 1, "good", "new"));
     EXPECT_FALSE(replanned(change, record("k", deployment(3, 1, "third", "new"))));
     EXPECT_FALSE(replanned(change, std::nullopt));
@@ -259,7 +259,7 @@ TEST(UndoOfADeletion, GivesBackOneOfSeveralOwnersButTakesNoAdoptedObject) {
     const std::string wanted = owned_by(R"({"uid":"a"},{"uid":"b"})");
     EXPECT_EQ(planned({candidate("carts/shop/c", owned_by(R"({"uid":"b"})"), wanted)}, true)
                   .objects.at(0)
-                  .after->value,
+                  .target->value,
               wanted + "\n");
     EXPECT_THAT(planned({candidate("carts/shop/c", owned_by(R"({"uid":"x"})"), wanted)}, true).objects,
                 ::testing::IsEmpty());

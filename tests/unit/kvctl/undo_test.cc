@@ -25,7 +25,7 @@ TEST(RevertPlan, LeavesOutEphemeralKeysUnlessTheyAreIncluded) {
         SCOPED_TRACE(row++);
         const auto omission_with = [&](Inclusions included) {
             RevertPlan plan{.changes = {each.first}};
-            if (auto& wanted = plan.changes.front().after) wanted->value = "old";
+            if (auto& wanted = plan.changes.front().target) wanted->value = "old";
             spare_ephemeral_keys(plan, {{leased.lease, 1s}}, included);
             EXPECT_EQ(plan.changes.size() + plan.omitted.size(), 1U);
             return plan.omitted.empty() ? std::nullopt : std::optional(plan.omitted.begin()->first);

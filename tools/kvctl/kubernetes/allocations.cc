@@ -117,7 +117,7 @@ class AllocationCheck {
         // Objects that existed at the same time may share what they shared then. A newer one may be a
         // successor.
         const auto is_older = [&](const Change* change) {
-            return change->after->create_revision <= plan_.target;
+            return change->target->create_revision <= plan_.target;
         };
         std::vector<Change*> changes;
         for (Change& change : plan_.objects)
@@ -127,7 +127,7 @@ class AllocationCheck {
         for (Change* const planned : changes) {
             Change& change = *planned;
             if (!is_older(planned)) holders_.merge(granted);
-            std::optional<Object> object = parse_object(change.after->value);
+            std::optional<Object> object = parse_object(change.target->value);
             if (!object) undecoded_.emplace(rule.resource);
             const std::string conflict = object ? conflict_of(rule, change, *object) : "";
             if (conflict.empty()) {
@@ -142,7 +142,7 @@ class AllocationCheck {
             for (const Node& user : items_at(object->root, {"status", "reservedFor"}))
                 unscheduled_uids_.insert(user.string_at("uid"));
             rule.clear(*object);
-            change.after->value = encode(*object);
+            change.target->value = encode(*object);
             plan_.caveats.push_back(go_quoted(key_of(change)) + " comes back without what it had, since " +
                                     conflict + ". " + rule.advice);
         }
@@ -156,13 +156,13 @@ class AllocationCheck {
     void release_pods() {
         for (Change& change : plan_.objects) {
             std::optional<Object> pod =
-                change.before ? std::nullopt : written_object(change, plan_.root, "pods");
+                change.current ? std::nullopt : written_object(change, plan_.root, "pods");
             if (!pod) continue;
             remove_field(pod->root, {"status", "podIP"});
             remove_field(pod->root, {"status", "podIPs"});
             // The scheduler allocates a claim only for a Pod that has no Node yet.
             if (unscheduled_uids_.contains(pod->uid())) remove_field(pod->root, {"spec", "nodeName"});
-            change.after->value = encode(*pod);
+            change.target->value = encode(*pod);
         }
     }
 
@@ -178,7 +178,7 @@ class AllocationCheck {
         holders_.clear();
         std::set<std::string> deleted;
         for (const Change& change : plan_.objects)
-            if (!change.after) deleted.insert(key_of(change));
+            if (!change.target) deleted.insert(key_of(change));
         return visit_present(client_, plan_, rule.resource, [&](const KeyValue& present) {
             if (deleted.contains(present.key)) return true;
             if (rule.may_be_shared && present.create_revision <= plan_.target) return true;
@@ -194,7 +194,7 @@ class AllocationCheck {
     [[nodiscard]] std::string conflict_of(const AllocationRule& rule, const Change& change,
                                           const Object& object) const {
         const std::optional<Object> present =
-            change.before ? parse_object(change.before->value) : std::nullopt;
+            change.current ? parse_object(change.current->value) : std::nullopt;
         const Holdings kept = present ? rule.holdings_of(*present) : Holdings{};
         for (const std::string& holding : rule.holdings_of(object))
             if (const auto holder = holders_.find(holding);

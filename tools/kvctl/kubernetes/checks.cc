@@ -47,7 +47,7 @@ class Checks {
 
     [[nodiscard]] bool is_planned(const std::string& key) const {
         return std::ranges::any_of(plan_.objects,
-                                   [&](const Change& each) { return each.after && key_of(each) == key; });
+                                   [&](const Change& each) { return each.target && key_of(each) == key; });
     }
 
     Result<void> check_adoptions() { return included_.raw ? Result<void>{} : omit_adopters(client_, plan_); }
@@ -61,7 +61,7 @@ class Checks {
         std::map<std::string, std::set<std::string, std::less<>>, std::less<>> unproven;  // By resource.
         for (const Change& change : plan_.objects)
             if (const auto path = written_path(change, root_))
-                unproven[std::string(path->resource)].emplace(encryption_key_of(change.after->value));
+                unproven[std::string(path->resource)].emplace(encryption_key_of(change.target->value));
         Result<void> failure;
         for (auto& [resource, keys] : unproven) {
             bool has_encrypted = false;
@@ -79,7 +79,7 @@ class Checks {
         plan_.omit_objects_if(Omission::retired_key, [&](const Change& change) -> std::string {
             const std::optional<ObjectPath> path = written_path(change, root_);
             if (!path) return {};
-            const std::string key = encryption_key_of(change.after->value);
+            const std::string key = encryption_key_of(change.target->value);
             if (!unproven.find(path->resource)->second.contains(key)) return {};
             if (key.empty())
                 return "it is not encrypted, unlike all present objects of " + printable(path->resource);
@@ -94,7 +94,7 @@ class Checks {
         for (const Change& change : plan_.objects) {
             const std::optional<ObjectPath> path = written_path(change, root_);
             if (path && path->resource == definitions)
-                by_name[std::string(path->name)] = {true, parse_object(change.after->value)};
+                by_name[std::string(path->name)] = {true, parse_object(change.target->value)};
             const std::string name = path ? definition_of(path->resource) : "";
             if (name.empty() || by_name.contains(name)) continue;
             Result<Present> definition = present_at({definitions, "", name});
@@ -105,7 +105,7 @@ class Checks {
             const std::optional<ObjectPath> path = written_path(change, root_);
             const auto found = path ? by_name.find(definition_of(path->resource)) : by_name.end();
             const std::optional<Object> object = found != by_name.end() && found->second.object
-                                                     ? parse_object(change.after->value)
+                                                     ? parse_object(change.target->value)
                                                      : std::nullopt;
             const std::string version = object ? object->root.string_at("apiVersion") : "";
             if (!object || has_version(*found->second.object, version.substr(version.find('/') + 1)))
@@ -120,7 +120,7 @@ class Checks {
         for (const Change& change : plan_.objects) {
             // The provisioner removes the object only after the disk.
             if (const auto removed =
-                    change.before ? std::nullopt : written_object(change, root_, "persistentvolumes");
+                    change.current ? std::nullopt : written_object(change, root_, "persistentvolumes");
                 removed && text_at(removed->root, {"spec", "persistentVolumeReclaimPolicy"}) == "Delete")
                 plan_.caveats.push_back(go_quoted(key_of(change)) +
                                         " has the reclaim policy Delete, so its data may be gone");
@@ -130,7 +130,7 @@ class Checks {
             if (name.empty() || is_planned(key_at(root_, path))) continue;
             const Result<Present> volume = present_at(path);
             if (!volume) return volume.error();
-            if (const char* fate = fate_of(*volume, *claim, change.before.has_value()))
+            if (const char* fate = fate_of(*volume, *claim, change.current.has_value()))
                 plan_.caveats.push_back("the volume " + go_quoted(name) + " of " + go_quoted(key_of(change)) +
                                         " " + fate);
         }
@@ -155,7 +155,7 @@ class Checks {
         std::set<std::string> spaces;
         for (const Change& change : plan_.objects)
             if (const auto path = path_of(root_, key_of(change));
-                path && !change.before && !path->space.empty())
+                path && !change.current && !path->space.empty())
                 spaces.emplace(path->space);
         for (const std::string& name : spaces) {
             const ObjectPath path{namespaces, "", name};
@@ -174,8 +174,8 @@ class Checks {
         const Result<std::optional<std::string>> holder = running_controller_manager();
         const bool is_known = holder && *holder, is_running = is_known && !(*holder)->empty();
         const auto ends_termination = [&](const Change& change) {
-            return writes_resource(change, root_, namespaces) && change.before &&
-                   is_terminating(change.before->value);
+            return writes_resource(change, root_, namespaces) && change.current &&
+                   is_terminating(change.current->value);
         };
         const bool may_be_running = is_running || !is_known;
         if (may_be_running && !included_.live && std::ranges::any_of(plan_.objects, ends_termination))

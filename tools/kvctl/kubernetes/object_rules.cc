@@ -68,7 +68,7 @@ class Judge {
   public:
     Judge(const Candidate& candidate, const ObjectRules& rules)
         : change_(candidate.change),
-          mistake_record_(candidate.mistake.value_or(change_.before)),
+          mistake_record_(candidate.mistake.value_or(change_.current)),
           undoes_deletion_(candidate.undoes_deletion),
           rules_(rules),
           path_(path_of(rules.root, key_of(change_))) {}
@@ -78,7 +78,7 @@ class Judge {
     // The first rule that applies decides.
     [[nodiscard]] Verdict verdict() const {
         // The object is as wanted, or the mistake has not touched it.
-        if (is_same_state(change_.before, change_.after) || is_same_state(mistake_record_, change_.after))
+        if (is_same_state(change_.current, change_.target) || is_same_state(mistake_record_, change_.target))
             return Unchanged{};
         // An old Lease would give a lock to a second holder.
         if (is_kept_by_kubernetes() && !rules_.included.live) return Omit{Omission::bookkeeping};
@@ -86,17 +86,17 @@ class Judge {
         if (undoes_deletion_) return restoration();
         // The user asks for the old bytes, or no controller reads a generation of this object.
         if (rules_.included.raw || is_kept_by_kubernetes()) return old_bytes();
-        if (change_.before.has_value() != mistake_record_.has_value())
+        if (change_.current.has_value() != mistake_record_.has_value())
             return after_later_creation_or_removal();
-        if (!change_.before) return recreation();
+        if (!change_.current) return recreation();
         // The controller would write its own version again at once.
         if (is_left_to_controller()) {
             if (wanted_ && declare_the_same(*present_, *wanted_)) return Unchanged{};
             return Omit{Omission::managed};
         }
-        const bool can_decode_all = present_ && mistake_ && (wanted_ || !change_.after);
+        const bool can_decode_all = present_ && mistake_ && (wanted_ || !change_.target);
         if (!can_decode_all) return opaque_change();
-        return change_.after ? update() : deletion();
+        return change_.target ? update() : deletion();
     }
 
   private:
@@ -120,34 +120,34 @@ class Judge {
     [[nodiscard]] bool is_left_to_controller() const {
         if (!present_ || rules_.names_one_key) return false;
         // A deleted default ServiceAccount would only be created again.
-        return present_->is_managed() || (!change_.after && present_->is_derived());
+        return present_->is_managed() || (!change_.target && present_->is_derived());
     }
 
     [[nodiscard]] Verdict after_later_creation_or_removal() const {
         // The mistake began a deletion, which Kubernetes has completed.
-        if (!change_.before && change_.after && is_terminating(mistake_record_->value)) return recreation();
+        if (!change_.current && change_.target && is_terminating(mistake_record_->value)) return recreation();
         // The mistake has replaced the object, and the user has deleted the replacement to make room.
-        if (!change_.before && wanted_ && mistake_ && wanted_->uid() != mistake_->uid()) return recreation();
+        if (!change_.current && wanted_ && mistake_ && wanted_->uid() != mistake_->uid()) return recreation();
         // An earlier undo has brought the object back.
         if (is_back()) return Unchanged{};
         return Omit{Omission::conflict};
     }
 
     [[nodiscard]] Verdict old_bytes() const {
-        if (!is_same_state(change_.before, mistake_record_)) return Omit{Omission::conflict};
-        return Write{change_.after ? std::optional(change_.after->value) : std::nullopt};
+        if (!is_same_state(change_.current, mistake_record_)) return Omit{Omission::conflict};
+        return Write{change_.target ? std::optional(change_.target->value) : std::nullopt};
     }
 
     [[nodiscard]] Verdict recreation() const {
         if (!wanted_ || rules_.included.raw)
-            return Write{change_.after->value, !wanted_ && is_stored_object(change_.after->value)};
+            return Write{change_.target->value, !wanted_ && is_stored_object(change_.target->value)};
         return Write{encode(recreated(*wanted_, present_ ? &*present_ : nullptr))};
     }
 
     // An object with its old uid is back already, as after an interrupted restore.
     [[nodiscard]] Verdict restoration() const {
         if (recreates(change_)) return recreation();
-        if (is_back() || change_.before->create_revision == change_.after->create_revision)
+        if (is_back() || change_.current->create_revision == change_.target->create_revision)
             return Unchanged{};
         // The empty successor lacks the pull secrets and the uid that tokens name.
         if (present_ && is_new_default_account(*present_)) return recreation();
@@ -231,14 +231,14 @@ class Judge {
     const bool undoes_deletion_;
     const ObjectRules& rules_;
     const std::optional<ObjectPath> path_;
-    const std::optional<Object> present_ = object_in(change_.before), mistake_ = object_in(mistake_record_),
-                                wanted_ = object_in(change_.after);
+    const std::optional<Object> present_ = object_in(change_.current), mistake_ = object_in(mistake_record_),
+                                wanted_ = object_in(change_.target);
 };
 
 PlannedObject::Stage stage_of(const PlannedObject& object, const std::optional<Object>& wanted,
                               std::string_view resource) {
     using enum PlannedObject::Stage;
-    if (!object.change.after) return resource == services ? deleted_service : deleted;
+    if (!object.change.target) return resource == services ? deleted_service : deleted;
     if (is_container(resource)) return container;
     if (!wanted) return opaque;
     if (!object.is_recreated || !holds_data(*wanted)) return other;
@@ -254,12 +254,12 @@ bool is_replaceable(const Object& object, bool undoes_deletion, const ObjectRule
 }  // namespace
 
 bool is_object(const Change& change) {
-    return (change.before && is_stored_object(change.before->value)) ||
-           (change.after && is_stored_object(change.after->value));
+    return (change.current && is_stored_object(change.current->value)) ||
+           (change.target && is_stored_object(change.target->value));
 }
 
 bool recreates(const Change& change) {
-    return !change.before || is_terminating(change.before->value);
+    return !change.current || is_terminating(change.current->value);
 }
 
 void add_objects(RevertPlan& plan, std::vector<Candidate> candidates, const ObjectRules& rules) {
@@ -277,12 +277,12 @@ void add_objects(RevertPlan& plan, std::vector<Candidate> candidates, const Obje
         object.is_recreated = recreates(object.change);
         object.stage = stage_of(object, judge.wanted(), path ? path->resource : "");
         const bool has_no_status = path && (path->resource == "secrets" || path->resource == "configmaps");
-        if (write->is_opaque && (object.change.before || !has_no_status))
+        if (write->is_opaque && (object.change.current || !has_no_status))
             opaque_keys.push_back(key_of(object.change));
         if (write->value) {
-            object.change.after->value = std::move(*write->value);
-            object.change.after->ttl = {};  // Kubernetes sets no TTL, even if the history leaves that open.
-            object.change.after->lease = {};
+            object.change.target->value = std::move(*write->value);
+            object.change.target->ttl = {};  // Kubernetes sets no TTL, even if the history leaves that open.
+            object.change.target->lease = {};
         }
         if (const std::optional<Object>& wanted = judge.wanted()) {
             object.uid = wanted->uid();
@@ -306,16 +306,16 @@ std::string without_owners(const std::string& value) {
 
 std::optional<Change> replanned(const Change& planned, const std::optional<KeyValue>& present) {
     Change nothing{present, present};
-    if (is_same_state(present, planned.after)) return nothing;
-    const std::optional<Object> now = object_in(present), before = object_in(planned.before),
-                                after = object_in(planned.after);
-    if (!planned.after) {
+    if (is_same_state(present, planned.target)) return nothing;
+    const std::optional<Object> now = object_in(present), before = object_in(planned.current),
+                                after = object_in(planned.target);
+    if (!planned.target) {
         const bool is_same = now && before && now->uid() == before->uid() && declare_the_same(*now, *before);
         return is_same ? std::optional(Change{present, std::nullopt}) : std::nullopt;
     }
     if (recreates(planned)) {
         if (!present || (now && (now->is_terminating() || is_new_default_account(*now))))
-            return Change{present, planned.after};
+            return Change{present, planned.target};
         return now && after && (now->uid() == after->uid() || now->is_derived()) ? std::optional(nothing)
                                                                                  : std::nullopt;
     }
@@ -326,8 +326,8 @@ std::optional<Change> replanned(const Change& planned, const std::optional<KeyVa
                                              ? with_owners(*now, after->owner_references())
                                              : without_change(*now, *before, *after);
     if (!result) return std::nullopt;
-    Change change{present, planned.after};
-    change.after->value = encode(*result);
+    Change change{present, planned.target};
+    change.target->value = encode(*result);
     return change;
 }
 

@@ -52,8 +52,8 @@ std::string space_of(const RevertPlan& plan, const Change& change) {
 
 // Returns the references that the change adds.
 std::vector<Node> new_owners_of(const Change& change) {
-    const std::optional<Object> before = change.before ? parse_object(change.before->value) : std::nullopt,
-                                after = change.after ? parse_object(change.after->value) : std::nullopt;
+    const std::optional<Object> before = change.current ? parse_object(change.current->value) : std::nullopt,
+                                after = change.target ? parse_object(change.target->value) : std::nullopt;
     const bool keeps_owners = before && !before->is_terminating() && !before->owner_references().empty();
     return !after || keeps_owners ? std::vector<Node>{} : after->owner_references();
 }
@@ -64,10 +64,10 @@ Result<void> omit_adopters(Client& client, RevertPlan& plan) {
     std::set<std::string, std::less<>> deleted, spaces;
     Revision first_creation = machine::revision_max;
     for (const Change& change : plan.objects) {
-        if (change.after) continue;
+        if (change.target) continue;
         deleted.insert(key_of(change));
         spaces.insert(space_of(plan, change));
-        first_creation = std::min(first_creation, change.before->create_revision);
+        first_creation = std::min(first_creation, change.current->create_revision);
     }
     if (deleted.empty()) return {};
     const auto relatives =
@@ -82,13 +82,14 @@ Result<void> omit_adopters(Client& client, RevertPlan& plan) {
             by_owner.emplace(owner, &relative);
 
     plan.omit_objects_if(Omission::unsafe, [&](const Change& change) -> std::string {
-        const std::optional<Object> owner = change.after ? std::nullopt : parse_object(change.before->value);
+        const std::optional<Object> owner =
+            change.target ? std::nullopt : parse_object(change.current->value);
         std::set<std::string> seen;
         for (std::vector uids(owner ? 1 : 0, owner ? owner->uid() : ""); !uids.empty();) {
             auto [dependent, end] = by_owner.equal_range(uids.back());
             for (uids.pop_back(); dependent != end; ++dependent) {
                 const Relative& each = *dependent->second;
-                if (each.created < change.before->create_revision && !deleted.contains(each.key))
+                if (each.created < change.current->create_revision && !deleted.contains(each.key))
                     return "it has adopted the older " + go_quoted(each.key) +
                            ", which would be deleted with it. Delete it with kubectl delete --cascade=orphan";
                 if (seen.insert(each.uid).second) uids.push_back(each.uid);
@@ -105,7 +106,7 @@ Result<void> omit_ownerless(Client& client, RevertPlan& plan) {
     std::set<std::string> uids;                           // Of the objects that will exist.
     for (const Change& change : plan.objects) {
         references[key_of(change)] = new_owners_of(change);
-        if (const auto object = change.after ? parse_object(change.after->value) : std::nullopt)
+        if (const auto object = change.target ? parse_object(change.target->value) : std::nullopt)
             uids.insert(planned_uids[key_of(change)] = object->uid());
     }
     std::set<std::string, std::less<>> names;
@@ -123,7 +124,8 @@ Result<void> omit_ownerless(Client& client, RevertPlan& plan) {
         (relative.uid.empty() ? undecoded : uids)
             .insert(relative.uid.empty() ? name_in(relative.key) : relative.uid);
     for (const Change& change : plan.objects)
-        if (change.after && !planned_uids.contains(key_of(change))) undecoded.insert(name_in(key_of(change)));
+        if (change.target && !planned_uids.contains(key_of(change)))
+            undecoded.insert(name_in(key_of(change)));
 
     const auto why = [&](const Change& change) -> std::string {
         const std::vector<Node>& owners = references[key_of(change)];
@@ -131,7 +133,7 @@ Result<void> omit_ownerless(Client& client, RevertPlan& plan) {
             return uids.contains(owner.string_at("uid")) || undecoded.contains(owner.string_at("name"));
         };
         if (owners.empty() || std::ranges::any_of(owners, may_exist)) return {};
-        if (!change.before) uids.erase(planned_uids[key_of(change)]);
+        if (!change.current) uids.erase(planned_uids[key_of(change)]);
         return "its owner, the " + printable(owners.front().string_at("kind")) + " " +
                go_quoted(owners.front().string_at("name")) + ", is gone. Restore the owner instead";
     };

@@ -13,7 +13,7 @@ void assert_each_key_has_one_fate(const RevertPlan& plan) {
     std::set<std::string_view> keys;
     const auto add = [&](const std::vector<Change>& changes) {
         for (const Change& change : changes) {
-            KV_CHECK(change.before || change.after);
+            KV_CHECK(change.current || change.target);
             KV_CHECK(keys.insert(key_of(change)).second, key_of(change));
         }
     };
@@ -38,10 +38,10 @@ void assert_containers_come_first(const RevertPlan& plan) {
     std::set<std::string> needed;  // The keys of the containers of the objects so far.
     for (const Change& change : plan.objects) {
         const std::optional<ObjectPath> path = path_of(plan.root, key_of(change));
-        if (!path || !change.after) continue;
+        if (!path || !change.target) continue;
         KV_CHECK(!needed.contains(key_of(change)), key_of(change));
         // ServiceAccounts come even earlier, since a new Namespace gets a default account at once.
-        if (const auto object = parse_object(change.after->value);
+        if (const auto object = parse_object(change.target->value);
             object && object->type() == "ServiceAccount")
             continue;
         if (is_container(path->resource)) continue;

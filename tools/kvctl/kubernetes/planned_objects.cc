@@ -5,7 +5,7 @@
 namespace kvbus::kvctl::kubernetes {
 
 std::optional<ObjectPath> written_path(const Change& change, const std::string& root) {
-    return change.after ? path_of(root, key_of(change)) : std::nullopt;
+    return change.target ? path_of(root, key_of(change)) : std::nullopt;
 }
 
 bool writes_resource(const Change& change, const std::string& root, std::string_view resource) {
@@ -15,7 +15,7 @@ bool writes_resource(const Change& change, const std::string& root, std::string_
 
 std::optional<Object> written_object(const Change& change, const std::string& root,
                                      std::string_view resource) {
-    return writes_resource(change, root, resource) ? parse_object(change.after->value) : std::nullopt;
+    return writes_resource(change, root, resource) ? parse_object(change.target->value) : std::nullopt;
 }
 
 Result<void> visit_present(Client& client, const RevertPlan& plan, std::string_view resource,

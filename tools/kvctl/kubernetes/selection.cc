@@ -29,9 +29,9 @@ Result<Selection> with_present(const States& states, Selection selection, Candid
     Result<Records> present = records_at(states.client, keys, states.base);
     if (!present) return present.error();
     for (std::size_t index = 0; auto& [key, candidate] : candidates) {
-        candidate.change.before = std::move((*present)[index++]);
+        candidate.change.current = std::move((*present)[index++]);
         // Otherwise the action has created the object, and it is gone already.
-        if (candidate.change.before || candidate.change.after)
+        if (candidate.change.current || candidate.change.target)
             selection.candidates.push_back(std::move(candidate));
     }
     return selection;
@@ -79,7 +79,7 @@ Result<CandidatesByKey> read_own_changes(ChangeReader& reader, std::span<const O
             candidates.try_emplace(event.kv.key, Candidate{{std::nullopt, std::move(event.previous)}})
                 .first->second;
         // An object that the action has both created and deleted has nothing to restore.
-        candidate.undoes_deletion = change.mapped()->is_deletion() && candidate.change.after;
+        candidate.undoes_deletion = change.mapped()->is_deletion() && candidate.change.target;
         candidate.mistake.reset();
         if (!candidate.undoes_deletion)
             candidate.mistake.emplace(event.is_put ? std::optional(std::move(event.kv)) : std::nullopt);
@@ -92,7 +92,7 @@ Result<CandidatesByKey> read_own_changes(ChangeReader& reader, std::span<const O
 }
 
 bool is_update(const Candidate& candidate) {
-    const std::optional<KeyValue>& wanted = candidate.change.after;
+    const std::optional<KeyValue>& wanted = candidate.change.target;
     const std::optional<KeyValue> mistake = candidate.mistake.value_or(std::nullopt);
     return wanted && mistake && wanted->create_revision == mistake->create_revision;
 }

@@ -46,7 +46,7 @@ JsonObject listing_of(const RevertPlan& plan, std::span<const Change> changes,
         for (const Change& change : part.first(std::min(part.size(), listed_changes_max - listed.size())))
             listed.push_back(&change);
     const auto event_json = [&](const Change* change) {
-        const char* kind = !change->after ? "deleted" : change->before ? "changed" : "created";
+        const char* kind = !change->target ? "deleted" : change->current ? "changed" : "created";
         const auto reason = plan.reasons.find(key_of(*change));
         return JsonObject()
             .add_bytes("key", key_of(*change), false)

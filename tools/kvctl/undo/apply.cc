@@ -26,12 +26,12 @@ bool keeps_expiry(const Change& change) {
 // A comparison of a range misses a deletion. A put that keeps the key's lease fails on a deleted key by
 // itself, and any other put over a present key needs a comparison of its own.
 bool needs_own_comparison(const Change& change, bool is_range_guarded) {
-    return !is_range_guarded || (change.before && change.after && !keeps_expiry(change));
+    return !is_range_guarded || (change.current && change.target && !keeps_expiry(change));
 }
 
 TxnOperation operation_of(const Change& change) {
-    if (!change.after) return {TxnRemove{change.before->key}};
-    const KeyValue& wanted = *change.after;
+    if (!change.target) return {TxnRemove{change.current->key}};
+    const KeyValue& wanted = *change.target;
     if (keeps_expiry(change)) return {TxnPut{wanted.key, wanted.value, {.ignore_lease = true}}};
     return {TxnPut{wanted.key,
                    wanted.value,
@@ -45,7 +45,7 @@ Txn group_of(std::span<const Change> changes, bool is_range_guarded) {
     for (const Change& change : changes) {
         if (needs_own_comparison(change, is_range_guarded))
             group.compares.push_back(mod_revision_of(
-                key_of(change), Relation::equal, change.before ? change.before->mod_revision : Revision{}));
+                key_of(change), Relation::equal, change.current ? change.current->mod_revision : Revision{}));
         group.success.push_back(operation_of(change));
     }
     if (!group.compares.empty())
@@ -77,7 +77,7 @@ std::size_t count_for_one_transaction(std::span<const Change> changes, bool is_r
         const std::size_t uses =
             (needs_own_comparison(change, is_range_guarded) ? 2 : 1) + (count % group_size == 0 ? 1 : 0);
         bytes += uses * (key_of(change).size() + operation_overhead) +
-                 (change.after ? change.after->value.size() : 0);
+                 (change.target ? change.target->value.size() : 0);
         if (count > 0 && bytes > wire::limits::usual_request_bytes) break;
         ++count;
     }
@@ -106,7 +106,7 @@ Result<Revision> write_object(Client& client, Change change) {
     constexpr int attempts_max = 20;
     const std::string key = key_of(change);
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        const Revision expected = change.before ? change.before->mod_revision : Revision{};
+        const Revision expected = change.current ? change.current->mod_revision : Revision{};
         Result<TxnResult> result = client.txn(
             {{mod_revision_of(key, Relation::equal, expected)}, {operation_of(change)}, {{TxnGet{key}}}});
         if (!result) return result.error();
@@ -115,7 +115,7 @@ Result<Revision> write_object(Client& client, Change change) {
         std::optional<Change> next =
             kubernetes::replanned(change, present.empty() ? std::nullopt : std::optional(present.front()));
         if (!next) break;
-        if (is_same_state(next->before, next->after)) return result->revision;
+        if (is_same_state(next->current, next->target)) return result->revision;
         change = std::move(*next);
     }
     return changed_meanwhile(go_quoted(key) + " was written or deleted");
@@ -128,12 +128,13 @@ Result<Revision> write_objects(Client& client, const RevertPlan& plan, Revision 
     for (std::size_t done = plan.changes.size(); const Change& object : plan.objects) {
         Change change = object;
         if (plan.written_before_owners.contains(key_of(object)))
-            change.after->value = kubernetes::without_owners(object.after->value);
+            change.target->value = kubernetes::without_owners(object.target->value);
         const Result<Revision> revision = write_object(client, change);
         if (!revision) return revision.error();
         last = *revision;
-        if (!is_same_state(change.after, object.after))
-            adoptions.emplace_back(Change{std::move(change.after), object.after}).before->mod_revision = last;
+        if (!is_same_state(change.target, object.target))
+            adoptions.emplace_back(Change{std::move(change.target), object.target}).current->mod_revision =
+                last;
         if (!written(++done) && done < plan.size()) return Error{Code::closed, "interrupted"};
     }
     for (Change& adoption : adoptions) {

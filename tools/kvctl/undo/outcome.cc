@@ -15,7 +15,7 @@ namespace kvbus::kvctl {
 namespace {
 
 std::string kind_of(const Change& change, const std::string& root) {
-    const KeyValue& record = change.after ? *change.after : *change.before;
+    const KeyValue& record = change.target ? *change.target : *change.current;
     if (const auto object = kubernetes::parse_object(record.value)) return object->kind;
     const auto path = kubernetes::path_of(root, record.key);
     return path ? kubernetes::kind_of_resource(path->resource) : "other key";
@@ -34,7 +34,7 @@ std::string first_few(const std::vector<std::string>& texts, std::string_view se
 std::string counts_by_kind(const RevertPlan& plan) {
     kubernetes::KindCounts restored, changed, deleted;
     for (const Change& change : plan.objects) {
-        if (!change.after)
+        if (!change.target)
             ++deleted[kind_of(change, plan.root)];
         else
             ++(kubernetes::recreates(change) ? restored : changed)[kind_of(change, plan.root)];

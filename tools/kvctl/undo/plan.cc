@@ -41,7 +41,7 @@ bool drops_ttl(const Change& change) {
 }
 
 bool may_have_expired(const Change& change) {
-    return !change.before && !change.after->lease && change.after->ttl == machine::ttl_unknown;
+    return !change.current && !change.target->lease && change.target->ttl == machine::ttl_unknown;
 }
 
 }  // namespace
@@ -92,10 +92,10 @@ void spare_ephemeral_keys(RevertPlan& plan, const LeaseTimes& live_leases, Inclu
     for (Change& change : std::exchange(plan.changes, {})) {
         const bool is_expired = has_expired(change, live_leases);
         if (is_expired && included.expired) {
-            change.after->lease = {};
-            change.after->ttl = {};
+            change.target->lease = {};
+            change.target->ttl = {};
         }
-        if (is_same_state(change.before, change.after)) continue;
+        if (is_same_state(change.current, change.target)) continue;
         const std::optional<Omission> reason = omission_of(change, is_expired, included);
         (reason ? plan.omitted[*reason] : plan.changes).push_back(std::move(change));
     }

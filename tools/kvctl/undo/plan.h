@@ -57,7 +57,7 @@ struct NearbyAction {
     [[nodiscard]] bool is_related() const { return relation != Relation::same_time; }
 };
 
-// In a change, `before` is the key as it is, and `after` as it is to be. Changes are in key order.
+// In a change, `current` is the key as it is, and `target` as it is to be. Changes are in key order.
 struct RevertPlan {
     // No key of this range may be written or deleted before the plan is applied.
     struct Guard {

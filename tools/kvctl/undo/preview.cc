@@ -22,7 +22,7 @@ std::string preview_of(const Change& change, const values::Decoder& decoder, val
     Change shown = change;
     std::vector<values::Decoded> sides;
     bool is_whole = true;
-    for (const auto side : {&Change::before, &Change::after}) {
+    for (const auto side : {&Change::current, &Change::target}) {
         if (!(change.*side)) continue;
         const values::Decoded& value = sides.emplace_back(decoder.decode((change.*side)->value, secrets));
         std::string& text = (shown.*side)->value;
@@ -41,7 +41,7 @@ std::string preview_of(const Change& change, const values::Decoder& decoder, val
 }
 
 Change without_secrets(Change change, const values::Decoder& decoder, values::Secrets secrets) {
-    for (const auto side : {&Change::before, &Change::after})
+    for (const auto side : {&Change::current, &Change::target})
         if (change.*side && decoder.decode((change.*side)->value, secrets).has_hidden_data)
             (change.*side)->value = "(hidden)";
     return change;

@@ -49,7 +49,7 @@ struct Planner {
             return plan.omit(is_expected ? Omission::bookkeeping : Omission::unrecorded, std::move(change));
         }
         if (is_object) return objects.push_back(std::move(candidate));
-        if (candidate.mistake && !is_same_state(change.before, *candidate.mistake))
+        if (candidate.mistake && !is_same_state(change.current, *candidate.mistake))
             return plan.omit(Omission::conflict, std::move(change));
         plan.changes.push_back(std::move(change));
     }
@@ -136,7 +136,7 @@ struct Planner {
             // unrecorded.
             if (request.changed_namespace.empty())
                 objects.push_back(std::move(candidate));
-            else if (!is_same_state(candidate.change.before, candidate.change.after))
+            else if (!is_same_state(candidate.change.current, candidate.change.target))
                 add(std::move(candidate));
         }
         std::ranges::sort(plan.changes, {}, key_of);
@@ -164,7 +164,7 @@ struct Planner {
         std::set<std::string> keys;
         for (const std::vector<Change>* written : {&plan.changes, &plan.objects})
             for (const Change& change : *written)
-                if (change.after && !change.before && kubernetes::is_terminating(change.after->value))
+                if (change.target && !change.current && kubernetes::is_terminating(change.target->value))
                     keys.insert(key_of(change));
         if (keys.empty()) return;
         const Result<Revision> intact = kubernetes::last_revision_without_termination(
@@ -198,7 +198,7 @@ Result<RevertPlan> plan_revert(HistorySource& source, Past& past, const RevertRe
     planner.warn_of_terminating_objects();
     std::vector<LeaseId> leases;
     for (const Change& change : planner.plan.changes)
-        if (change.after) leases.push_back(change.after->lease);
+        if (change.target) leases.push_back(change.target->lease);
     const Result<LeaseTimes> live = granted_times(source.client(), std::move(leases));
     if (!live) return live.error();
     spare_ephemeral_keys(planner.plan, *live, request.included);
