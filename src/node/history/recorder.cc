@@ -109,45 +109,67 @@ void HistoryRecorder::skip_all(const machine::Machine& machine) {
     skip_to(successor(machine.revision()));
 }
 
-// Each revision has a change, so a revision without one was skipped by a restore or a migration.
+// Copies one part of the MVCC history into the block, from the block's end on.
 void HistoryRecorder::copy(machine::Machine& machine, bool stops_at_revision) {
     if (machine.damage()) return;
     if (is_in_progress(machine.migration().phase)) return skip_to(successor(machine.revision()));
+    // A compaction has overtaken the recorder.
     if (block_.end < machine.first_held_event()) leave_gap_until(successor(machine.compacted()));
     if (!is_behind(machine)) return;
+
     const EventPosition from = block_.end;
-    EventPosition& end = block_.end;
-    Revision resumption;  // Set at a gap.
-    bool is_complete = true;
-    std::size_t copied = 0;
-    const auto reach = [&](Revision revision) {
-        if (end.offset > 0 && revision > end.revision) end = EventPosition::after(end.revision);
-        if (revision != end.revision) resumption = revision;
-        return !resumption;
+    Part part{.stops_at_revision = stops_at_revision};
+    bool has_seen_all = true;
+    const auto visit_event = [&](const machine::Event& event) {
+        if (copy_event(event, machine, part)) return true;
+        has_seen_all = false;
+        return false;
     };
-    const auto take = [&](const machine::Event& event) {
-        if (!reach(event.record.mod_revision) || copied >= copied_bytes_per_part) return is_complete = false;
-        if (stops_at_revision && end.offset == 0) return is_complete = false;
-        const std::size_t before = block_.bytes();
-        if (is_recorded(event.record.key)) {
-            if (!event.has_values) {
-                resumption = successor(end.revision);
-                return is_complete = false;
-            }
-            block_.add(event, end.offset, previous_ttl_of(event, machine));
-        }
-        ++end.offset;
-        copied += bytes_per_event + block_.bytes() - before;
-        return true;
+    // The events of a range deletion exist only after its sweep, so a later part copies them.
+    const auto stop_at_unswept = [&](const machine::Gap& unswept) {
+        advance_to(unswept.revision, part);
+        has_seen_all = false;
+        return false;
     };
-    machine.visit_held_events(from, take, [&](const machine::Gap& unswept) {
-        reach(unswept.revision);
-        return is_complete = false;
-    });
-    if (is_complete) reach(successor(machine.revision()));
-    machine.check_events(from, end);
+    machine.visit_held_events(from, visit_event, stop_at_unswept);
+    // No further event follows, so the last revision is complete.
+    if (has_seen_all) advance_to(successor(machine.revision()), part);
+
+    // Damaged memory must not reach the disk, so all that is not submitted is dropped.
+    machine.check_events(from, block_.end);
     if (machine.damage()) block_ = {.first = block_.first, .end = block_.first};
-    if (resumption) leave_gap_until(resumption);
+    if (part.gap_end) leave_gap_until(part.gap_end);
+}
+
+// Returns false if the part ends before this event.
+bool HistoryRecorder::copy_event(const machine::Event& event, const machine::Machine& machine, Part& part) {
+    advance_to(event.record.mod_revision, part);
+    if (part.gap_end) return false;
+    // The loop has other work to do.
+    if (part.copied_bytes >= copied_bytes_per_part) return false;
+    if (part.stops_at_revision && block_.end.offset == 0) return false;
+
+    const std::size_t bytes_before = block_.bytes();
+    if (is_recorded(event.record.key)) {
+        // The event's values were dropped from memory, so the rest of its revision becomes a gap.
+        if (!event.has_values) {
+            part.gap_end = successor(block_.end.revision);
+            return false;
+        }
+        block_.add(event, block_.end.offset, previous_ttl_of(event, machine));
+    }
+    ++block_.end.offset;
+    part.copied_bytes += bytes_per_event + block_.bytes() - bytes_before;
+    return true;
+}
+
+// Moves the block's end to `revision`, which has the next event, or else notes a gap before that revision.
+void HistoryRecorder::advance_to(Revision revision, Part& part) {
+    EventPosition& end = block_.end;
+    // An event of a later revision proves that the begun one is complete.
+    if (end.offset > 0 && revision > end.revision) end = EventPosition::after(end.revision);
+    // Each revision has a change, so a revision without one was skipped by a restore or a migration.
+    if (revision != end.revision) part.gap_end = revision;
 }
 
 bool HistoryRecorder::is_recorded(std::string_view key) const {

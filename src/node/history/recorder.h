@@ -43,12 +43,21 @@ class HistoryRecorder {
     [[nodiscard]] machine::EventPosition submitted() const { return block_.first; }
 
   private:
+    // The progress of one call of copy().
+    struct Part {
+        bool stops_at_revision = false;  // Whether to copy only the rest of a begun revision.
+        std::size_t copied_bytes = 0;    // Includes a fixed cost for each event.
+        Revision gap_end{};              // The revision at which recording resumes; none without a gap.
+    };
+
     [[nodiscard]] bool is_behind(const machine::Machine& machine) const {
         return block_.end.revision <= machine.revision();
     }
     [[nodiscard]] bool is_block_full() const;
     [[nodiscard]] bool is_copy_due(Instant now) const;
     void copy(machine::Machine& machine, bool stops_at_revision = false);
+    [[nodiscard]] bool copy_event(const machine::Event& event, const machine::Machine& machine, Part& part);
+    void advance_to(Revision revision, Part& part);
     [[nodiscard]] bool is_recorded(std::string_view key) const;
     void leave_gap_until(Revision revision);
     void skip_to(Revision revision);
