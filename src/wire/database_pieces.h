@@ -21,6 +21,8 @@ struct DatabasePiece {
     Revision revision{};
     std::uint64_t file_bytes = 0;  // 0: the node is still laying the file out.
     std::string bytes{};
+
+    [[nodiscard]] bool is_laid_out() const { return file_bytes > 0; }
 };
 
 }  // namespace kvbus::wire

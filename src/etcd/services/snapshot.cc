@@ -48,7 +48,7 @@ class SnapshotSource {
         if (!closer_) closer_ = client::acting_as(caller.client, caller.identity);
         wire::DatabasePiece end = last_;
         if (!hash_) return end;
-        if (last_.file_bytes > 0 && bytes_left() == 0) {
+        if (last_.is_laid_out() && bytes_left() == 0) {
             close(caller.client);
             end.bytes.resize(EVP_MD_get_size(EVP_sha256()));
             EVP_DigestFinal(hash_.get(), reinterpret_cast<unsigned char*>(end.bytes.data()), nullptr);
@@ -111,7 +111,7 @@ class SnapshotSource {
         if (copy_) return copy_->next_piece();
         while (!caller.is_gone) {
             Result<wire::DatabasePiece> piece = client::database_piece(caller.client, endpoint_, request_);
-            if (!piece || piece->file_bytes > 0) return piece;
+            if (!piece || piece->is_laid_out()) return piece;
             std::this_thread::sleep_for(layout_poll_interval);
         }
         return Error{Code::closed, "the client has left"};

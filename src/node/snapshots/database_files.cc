@@ -30,11 +30,11 @@ Result<const wire::DatabasePiece*> DatabaseFiles::read(Instant now, std::uint64_
     File& file = found->second;
     file.expires = now + file_idle_max;
     check_memory(file);
-    if (file.has_failed)
+    if (file.state == FileState::failed)
         return Error{Code::too_large,
                      "so much was overwritten during the snapshot that the member has no memory to keep it; "
                      "raise --memory-budget, or use 'kvctl snapshot save', which reads from disk"};
-    if (file.piece.file_bytes > 0 && offset == file.offset + file.piece.bytes.size()) {
+    if (file.state == FileState::readable && offset == file.offset + file.piece.bytes.size()) {
         file.offset = offset;
         file.piece.bytes = file.writer->next(database_piece_bytes);
     }
@@ -45,12 +45,12 @@ Result<const wire::DatabasePiece*> DatabaseFiles::read(Instant now, std::uint64_
 void DatabaseFiles::check_memory(File& file) {
     if (!file.writer || file.writer->view().is_readable()) return;
     file.writer.reset();
-    file.has_failed = true;
+    file.state = FileState::failed;
 }
 
 bool DatabaseFiles::awaits_image() const {
-    return std::ranges::any_of(
-        files_, [](const auto& each) { return !each.second.writer && !each.second.has_failed; });
+    return std::ranges::any_of(files_,
+                               [](const auto& each) { return each.second.state == FileState::waiting; });
 }
 
 bool DatabaseFiles::has_image() const {
@@ -67,17 +67,18 @@ void DatabaseFiles::turn(Instant now, bool may_begin_image) {
     for (auto& [id, file] : files_) {
         deadline_ = std::min(deadline_, file.expires);
         check_memory(file);
-        if (file.has_failed || file.piece.file_bytes > 0) continue;
-        if (!file.writer) {
+        if (file.state == FileState::failed || file.state == FileState::readable) continue;
+        if (file.state == FileState::waiting) {
             // An image would have to finish a sweep at once.
             if (!may_begin_image || has_image() || machine.unswept_through()) continue;
             file.writer = std::make_unique<bolt::DatabaseWriter>(
                 machine, id, replica_.core.applied_membership().voters, file.tag);
+            file.state = FileState::preparing;
         }
         deadline_ = at_once;
-        if (file.writer->prepare(config_.snapshots.parts_per_turn) && !machine.damage())
-            file.piece = {.revision = file.writer->view().header().revision,
-                          .file_bytes = file.writer->size()};
+        if (!file.writer->prepare(config_.snapshots.parts_per_turn) || machine.damage()) continue;
+        file.piece = {.revision = file.writer->view().header().revision, .file_bytes = file.writer->size()};
+        file.state = FileState::readable;
     }
 }
 

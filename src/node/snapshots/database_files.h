@@ -36,12 +36,18 @@ class DatabaseFiles {
     [[nodiscard]] Instant deadline() const { return deadline_; }
 
   private:
+    enum class FileState : std::uint8_t {
+        waiting,    // The machine's image is not free yet.
+        preparing,  // The writer collects its view, and lays the file out.
+        readable,   // The file's size is known, and pieces may be read.
+        failed,     // The view needed more memory than it may have.
+    };
     struct File {
         Instant expires;
         std::string tag;
+        FileState state = FileState::waiting;
         std::unique_ptr<bolt::DatabaseWriter> writer{};  // Null while the file waits, or has failed.
-        bool has_failed = false;
-        std::uint64_t offset = 0;  // `piece` begins there.
+        std::uint64_t offset = 0;                        // `piece` begins there.
         wire::DatabasePiece piece{};
     };
     static void check_memory(File& file);
