@@ -17,11 +17,15 @@ namespace {
 
 using http::Exposition;
 
+const char* grpc_type_of(const Method& method) {
+    if (method.has_request_stream) return "bidi_stream";
+    if (method.has_reply_stream) return "server_stream";
+    return "unary";
+}
+
 std::string labels_of(const Method& method) {
     const std::size_t slash = method.grpc_path.rfind('/');
-    const char* type = method.has_request_stream ? "bidi_stream"
-                       : method.has_reply_stream ? "server_stream"
-                                                 : "unary";
+    const char* type = grpc_type_of(method);
     return fmt::format(R"(grpc_method="{}",grpc_service="{}",grpc_type="{}")",
                        method.grpc_path.substr(slash + 1), method.grpc_path.substr(1, slash - 1), type);
 }

@@ -64,8 +64,12 @@ PageRequest KeyOrderPages::request() const {
 }
 
 bool KeyOrderPages::accept(Result<GetResult>& page) {
-    if (page && with_sizes_ && !page->kvs.empty() && page->kvs.front().value.size() != wire::value_size_bytes)
-        return with_sizes_ = false;  // The node is of release 0.23.
+    if (page && with_sizes_ && !page->kvs.empty() &&
+        page->kvs.front().value.size() != wire::value_size_bytes) {
+        // A node of release 0.23 sends no sizes, so the page is read again with its values.
+        with_sizes_ = false;
+        return false;
+    }
     if (!pager_->accept(page)) return false;
     if (!page) return true;
     if (!std::exchange(continues_, true)) summary_ = pager_->summary();

@@ -8,8 +8,8 @@
 namespace kvbus::etcd {
 namespace {
 
-constexpr std::size_t sorted_entry_overhead =
-    80;  // Bytes of a node of the set, and of the allocator's headers.
+// Bytes of a node of the set, and of the allocator's headers.
+constexpr std::size_t sorted_entry_overhead = 80;
 constexpr std::size_t sorted_page_keys_max = 64;  // Each key is a request of its own.
 constexpr KnownError sort_memory_exhausted{GrpcCode::resource_exhausted,
                                            "kvbus: the keys of sorted ranges exceed max-reply-memory; give a "

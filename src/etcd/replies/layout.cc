@@ -114,8 +114,9 @@ class LayoutBuilder {
         if (!is_grpc_ && field != 0) {
             const auto& described = *rest.GetDescriptor()->FindFieldByNumber(field);
             before.pop_back();
-            before += (before == "{" ? "\"" : ",\"") + described.name() +
-                      (described.is_repeated() ? "\":[" : "\":");
+            if (before != "{") before += ",";
+            before += "\"" + described.name() + "\":";
+            if (described.is_repeated()) before += "[";
             after = described.is_repeated() ? "]}" : "}";
         }
         Layout layout;

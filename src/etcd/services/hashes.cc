@@ -32,10 +32,12 @@ Result<std::uint64_t> hash_of_changes(const Caller& caller, Revision first, Revi
         if (caller.is_gone) return Error{Code::closed, "the client has left"};
         const Result<WatchBatch> batch = client::poll_watch(caller.client, place, events_timeout);
         if (!batch) return batch.error();
-        for (const WatchEvent& event : batch->events)
-            if (event.kv.mod_revision <= last)
-                added +=
-                    (event.is_put ? hash_of(event.kv) : 0) - (event.previous ? hash_of(*event.previous) : 0);
+        for (const WatchEvent& event : batch->events) {
+            if (event.kv.mod_revision > last) continue;
+            // The hash is a sum over the live records, so a change replaces one term.
+            if (event.is_put) added += hash_of(event.kv);
+            if (event.previous) added -= hash_of(*event.previous);
+        }
         next = batch->next;
     }
     return added;

@@ -55,7 +55,9 @@ void LargeRevision::take(Result<client::WatchAnswer>& answer) {
     for (const EncodedEvent& event : encode_events(events))
         text += left_.is_json ? json_element_of(event) : event.field;
     const bool is_complete = events.size() == left_.events;
-    if (text.size() > left_.bytes || is_complete != (text.size() == left_.bytes) || (is_last && !is_complete))
+    // The measured events and the measured bytes must run out together, and no later than the revision.
+    const bool fits_measure = text.size() <= left_.bytes && is_complete == (text.size() == left_.bytes);
+    if (!fits_measure || (is_last && !is_complete))
         return end(Error{Code::unavailable, "the events of a revision have changed between two reads"});
     if (!events.empty()) send(text);
     call_.gateway().shared.meter.sent_events += events.size();

@@ -89,11 +89,16 @@ void WatchCursor::discard_partial_revision() {
 }
 
 void WatchCursor::add(std::vector<Reply>& replies, const EncodedEvent& event) const {
-    const bool is_full = !replies.empty() && replies.back().bytes + event.field.size() > full_reply_bytes;
-    const bool is_same_revision = !replies.empty() && replies.back().revision == event.revision;
-    if (replies.empty() ||
-        (is_same_revision ? is_full && may_fragment_ : is_full || event.revision > present_)) {
-        if (is_same_revision) replies.back().is_fragment = true;
+    const auto needs_new_reply = [&] {
+        if (replies.empty()) return true;
+        const bool is_full = replies.back().bytes + event.field.size() > full_reply_bytes;
+        // A revision is split only for a client that has asked for fragments.
+        if (replies.back().revision == event.revision) return is_full && may_fragment_;
+        // Past revisions share replies, whereas each later one gets its own.
+        return is_full || event.revision > present_;
+    };
+    if (needs_new_reply()) {
+        if (!replies.empty() && replies.back().revision == event.revision) replies.back().is_fragment = true;
         replies.push_back({.events = {&event, 0U}});
     }
     Reply& reply = replies.back();

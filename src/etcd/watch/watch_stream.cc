@@ -186,9 +186,9 @@ class WatchStream final : public Handler {
     // A watch of a future revision begins now, and its cursor drops what is earlier.
     void take_first(WatchEntry& watch, Revision from, const FeedBatch& batch) {
         const Revision wanted = revision_of(watch.request.start_revision());
-        const Revision begun = from                   ? from
-                               : batch.events.empty() ? batch.next
-                                                      : batch.events.front().kv.mod_revision;
+        Revision begun = from;
+        // Without a requested revision, the batch shows where the node has begun.
+        if (!begun) begun = batch.events.empty() ? batch.next : batch.events.front().kv.mod_revision;
         if (wanted && begun > wanted) return try_from(watch, wanted);  // The revision exists by now.
         // A node that is behind would deliver writes that were acknowledged before the watch began.
         if (!wanted && begun <= watch.sent_before)
