@@ -120,10 +120,13 @@ Result<void> Node::State::check_joiner(const wire::Request& request) const {
         return {};
     const auto* change = std::get_if<MemberChange>(&request.body);
     const Member* place = change == nullptr ? nullptr : membership.members().find(change->member);
-    if (place != nullptr && place->peer_url == change->peer_url &&
-        (wire::adds_member(*change) || change->kind == MemberChangeKind::update) &&
-        (wire::is_announced(*place) || change->name.empty() || change->name == place->name))
-        return {};
+    if (place != nullptr && place->peer_url == change->peer_url) {
+        const bool is_claim = wire::adds_member(*change) || change->kind == MemberChangeKind::update;
+        // Only a member that is merely announced may get another name.
+        const bool name_fits =
+            wire::is_announced(*place) || change->name.empty() || change->name == place->name;
+        if (is_claim && name_fits) return {};
+    }
     return Error{
         Code::permission_denied,
         "the peer port only admits a member that was announced at its address; run 'etcdctl member add'"};

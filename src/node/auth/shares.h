@@ -47,7 +47,8 @@ class Shares {
         if (latest_share_.requests > 0) others_[latest_] = latest_share_;
         const auto other = others_.extract(by);
         latest_ = by;
-        return latest_share_ = other ? other.mapped() : Share{};
+        latest_share_ = other ? other.mapped() : Share{};
+        return latest_share_;
     }
 
     Share most_;

@@ -146,11 +146,13 @@ std::vector<Alarm> Alarms::list(Instant now) const {
     for (std::size_t i = 0; i < raised_.size(); ++i) {
         if (!raised_[i]) continue;
         const auto type = static_cast<AlarmType>(i);
+        std::string message = raised_[i]->message;
+        // A shortage is described as it is now, not as it was when its alarm was raised.
+        if (type == AlarmType::no_space) message = lack_of_space();
+        if (type == AlarmType::memory) message = lack_of_memory();
         alarms.push_back({std::string(names[i]),
                           std::chrono::duration_cast<std::chrono::milliseconds>(now - raised_[i]->since),
-                          type == AlarmType::no_space ? lack_of_space()
-                          : type == AlarmType::memory ? lack_of_memory()
-                                                      : raised_[i]->message});
+                          std::move(message)});
     }
     return alarms;
 }

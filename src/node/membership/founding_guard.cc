@@ -208,8 +208,11 @@ FoundingGuard::Verdict FoundingGuard::compare_logs(Instant now, const wire::Peer
     bool is_proven = known_difference && std::min(commit, other->commit) >= *known_difference;
     if (mutated(Mutant::uncommitted_founding_counts) && known_difference)
         is_proven = !epochs_.empty() && other->founding.id != 0;
-    if (is_proven || differs_in_committed_epoch(epochs_, commit, *other) ||
-        (known_difference && (ends_beside_epoch(epochs_, commit, *other) || differs_at_commit_of(*other)))) {
+    if (!is_proven) is_proven = differs_in_committed_epoch(epochs_, commit, *other);
+    // A difference that is not committed on both sides needs further evidence.
+    if (!is_proven && known_difference)
+        is_proven = ends_beside_epoch(epochs_, commit, *other) || differs_at_commit_of(*other);
+    if (is_proven) {
         sometimes(Sometimes::frame_of_another_founding);
         proofs_[frame.header.from] = {other->commit, now + ForeignPeers::remembered_for};
         return Verdict::foreign;

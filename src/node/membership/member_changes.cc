@@ -252,8 +252,10 @@ std::optional<Error> MemberChanges::result_of(Instant now, const Pending& pendin
     // A removed node gets no further entry, and so may never apply its own removal.
     const bool has_removed_itself = pending.change.kind == MemberChangeKind::remove &&
                                     pending.change.member == config_.self && membership_.is_removed();
-    if (is_done || (leads_now && (replica_.leads() || now >= pending.deadline)) || has_removed_itself)
-        return Error{Code::ok, {}};
+    if (is_done || has_removed_itself) return Error{Code::ok, {}};
+    // A transfer has succeeded once its target leads. Other nodes wait for its confirmation until the
+    // deadline.
+    if (leads_now && (replica_.leads() || now >= pending.deadline)) return Error{Code::ok, {}};
     const bool is_final = pending.next_try == never && pending.stage == Stage::here;
     if (is_final || now >= pending.deadline) return pending.refusal;
     return std::nullopt;

@@ -180,9 +180,12 @@ void Membership::on_new_members(Instant now) {
     std::erase_if(unanswered_, [&](NodeId node) { return members_.find(node) == nullptr; });
     std::erase_if(answered_, [&](const auto& each) { return members_.find(each.first) == nullptr; });
     std::string names;
-    for (const Member& member : members_.list())
-        names += (names.empty() ? "" : ", ") + member.name +
-                 (members_.is_witness(member.id) ? " (witness)" : "") + (member.learner ? " (learner)" : "");
+    for (const Member& member : members_.list()) {
+        if (!names.empty()) names += ", ";
+        names += member.name;
+        if (members_.is_witness(member.id)) names += " (witness)";
+        if (member.learner) names += " (learner)";
+    }
     log_info("member " + config_.name + ": the members are " + names);
     connect();
 }

@@ -48,9 +48,9 @@ void MemoryGovernor::limit_copies() {
     machine::Machine& machine = replica_.machine;
     const std::uint64_t quota = config_.memory_limit_bytes, cache = config_.memory.watch_cache;
     const std::uint64_t unused = quota - std::min(quota, machine.memory_bytes());
-    const std::uint64_t for_replies = pressure_ >= Pressure::drops_history
-                                          ? cache / 2
-                                          : cache + (quota == 0 ? no_quota_copies_max : unused);
+    const std::uint64_t borrowed = quota == 0 ? no_quota_copies_max : unused;
+    // Nothing is borrowed while memory is so short that history is dropped.
+    const std::uint64_t for_replies = pressure_ >= Pressure::drops_history ? cache / 2 : cache + borrowed;
     machine.holds().limit(for_replies);
     machine.pins().limit(for_replies - machine.holds().bytes());
     const std::uint64_t usual = pressure_ >= Pressure::shrinks_caches

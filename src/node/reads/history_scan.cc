@@ -56,7 +56,8 @@ bool HistoryScan::scan(const machine::Machine& machine) {
         sometimes(Sometimes::watch_waits_for_the_sweep);
         if (gap.revision != position_.revision) position_ = {gap.revision};
         budget_ = WatchBudget(0);
-        return continues = false;
+        continues = false;
+        return false;
     };
     machine.visit_held_events(position_, visit, wait_for_sweep);
     if (continues) position_ = WatchPosition::after(machine.revision());

@@ -68,7 +68,8 @@ Forwarding::Entries::iterator Forwarding::entry_of(std::uint64_t copy) {
 std::uint64_t Forwarding::add_copy(std::uint64_t id, Entry& entry) {
     if (!entry.was_sent()) {
         entry.first_copy_is_out = true;
-        return entry.last_copy = id;
+        entry.last_copy = id;
+        return id;
     }
     entry.last_copy = next_id_++;
     entry.later_copies.push_back(entry.last_copy);

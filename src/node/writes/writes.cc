@@ -213,9 +213,12 @@ void Writes::propose(Instant now) {
 // Raising the level rules out a downgrade. Any peer of a member with keys, or of kvbus-etcd, supports the
 // level of that feature, so the leader need not wait for a member that is down.
 void Writes::raise_level(Instant now) {
-    const machine::Level implied = follows_etcd(config_.form) ? machine::level_local_callers
-                                   : config_.keys             ? machine::level_auth
-                                                              : machine::Level{};
+    machine::Level implied{};
+    if (follows_etcd(config_.form)) {
+        implied = machine::level_local_callers;
+    } else if (config_.keys) {
+        implied = machine::level_auth;
+    }
     if (replica_.machine.level() >= std::max(implied, members_.own_level())) return;
     const std::pair next{replica_.role.term, std::max(implied, members_.common_level(now))};
     const machine::Level level = next.second;
