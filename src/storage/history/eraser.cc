@@ -49,7 +49,8 @@ bool HistoryEraser::is_clean(const HistoryFile& file, const File& source) const 
         const Result<BlockHead> head = read_block_head(source, offset);
         const Result<std::string> index = head ? read_section(source, head->index) : head.error();
         const auto check = [&](const wire::IndexedEvent& event, std::uint64_t /*values_at*/) {
-            return is_clean = !filter_.erasures.erases(event.key, event.record.mod_revision);
+            is_clean = !filter_.erasures.erases(event.key, event.record.mod_revision);
+            return is_clean;  // The first erased change ends the visit.
         };
         if (!index || !wire::visit_index(*index, check)) return false;
         offset = head->next_offset();

@@ -116,7 +116,10 @@ Result<void> HistoryFiles::append(const wire::HistoryBlock& block, std::string_v
     const bool ends_revision = block.end.revision > block.first.revision;
     const bool loses_time =
         ends_timed_ && ends_revision && (times.empty() || times.front().first > block.first.revision);
-    if (open_ && (open_end_ != block.first || ((is_full || loses_time) && block.first.offset == 0)))
+    // A file has no gap. Without a gap, it ends only between two revisions.
+    const bool follows_gap = open_ && open_end_ != block.first;
+    const bool should_end = open_ && (is_full || loses_time) && block.first.offset == 0;
+    if (follows_gap || should_end)
         if (Result<void> closed = close(); !closed) return closed;
     if (!open_) {
         // A revision whose beginning is missing belongs to the gap.

@@ -18,14 +18,18 @@ constexpr std::size_t decompressed_bytes_per_query = 16 << 20;
 constexpr std::size_t time_spans_per_reply = 4096;
 
 bool is_wanted(const wire::IndexedEvent& event, const wire::DiskHistoryRequest& request) {
+    if (!machine::KeySpan{request.key, request.range_end}.contains(event.key)) return false;
+    const bool is_put = event.record.version != 0;
+    if (request.no_put && is_put) return false;
+    // Only the change that has replaced the key's record of that revision is wanted.
+    if (request.replaced_as_of) {
+        const bool has_previous = event.previous.version != 0;
+        if (!has_previous || event.previous.mod_revision > request.replaced_as_of) return false;
+        if (event.record.mod_revision <= request.replaced_as_of) return false;
+    }
+    if (event.key.find(request.key_part) == std::string_view::npos) return false;
     const auto is_skipped = [&](const std::string& prefix) { return event.key.starts_with(prefix); };
-    return machine::KeySpan{request.key, request.range_end}.contains(event.key) &&
-           !(request.no_put && event.record.version != 0) &&
-           (!request.replaced_as_of ||
-            (event.previous.version != 0 && event.previous.mod_revision <= request.replaced_as_of &&
-             event.record.mod_revision > request.replaced_as_of)) &&
-           event.key.find(request.key_part) != std::string_view::npos &&
-           std::ranges::none_of(request.skipped_prefixes, is_skipped);
+    return std::ranges::none_of(request.skipped_prefixes, is_skipped);
 }
 
 KeyValue key_value_of(std::string_view key, const wire::IndexedRecord& record) {
