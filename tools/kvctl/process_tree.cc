@@ -44,8 +44,9 @@ void ProcessTree::refresh(pid_t root) {
     for (bool grew = true; std::exchange(grew, false);) {
         for (const auto& [pid, parent, started] : all) {
             const bool is_known = before.contains(pid) && before.at(pid) == started;
-            if (is_known || (root != 0 && parent == root) || started_.contains(parent))
-                grew = started_.emplace(pid, started).second || grew;
+            const bool is_descendant = (root != 0 && parent == root) || started_.contains(parent);
+            if (!is_known && !is_descendant) continue;
+            if (started_.emplace(pid, started).second) grew = true;
         }
     }
 }

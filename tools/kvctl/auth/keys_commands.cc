@@ -302,10 +302,13 @@ Finish list_keys(const Globals& globals) {
         add("cluster", key, &key == &state.cluster_keys.front() ? "in use" : "next", "");
     for (const NodeKeys& node : state.nodes) {
         const auto port = plain_ports.find(node.name);
-        add(node.name, node.keys.front().key, node.has_joined ? "in use" : "may join",
-            port != plain_ports.end() ? port->second
-            : node.has_joined         ? "no answer"
-                                      : "");
+        std::string plain_port;
+        if (port != plain_ports.end()) {
+            plain_port = port->second;
+        } else if (node.has_joined) {
+            plain_port = "no answer";
+        }
+        add(node.name, node.keys.front().key, node.has_joined ? "in use" : "may join", plain_port);
         if (node.keys.size() > 1) add(node.name, node.keys.back().key, "waits for a restart", "");
     }
     listing.json.add_raw("keys", "[" + joined_by(objects, ",") + "]");

@@ -18,13 +18,18 @@ bool is_callers_fault(Code code) {
     return code == Code::permission_denied || code == Code::unauthenticated || code == Code::invalid_argument;
 }
 
+// The subject and the verb of a sentence about these revisions.
+std::string revisions_are(Revision first, Revision last) {
+    // Revision 2 has the first change.
+    if (first.value <= 2) return "revisions up to " + std::to_string(last.value) + " are";
+    if (first == last) return "revision " + std::to_string(last.value) + " is";
+    return "revisions " + std::to_string(first.value) + " to " + std::to_string(last.value) + " are";
+}
+
 }  // namespace
 
 std::string HistoryGap::text() const {
-    const std::string revisions = first.value <= 2 ? "revisions up to " + std::to_string(last.value) + " are"
-                                  : first == last  ? "revision " + std::to_string(last.value) + " is"
-                                                   : "revisions " + std::to_string(first.value) + " to " +
-                                                        std::to_string(last.value) + " are";
+    const std::string revisions = revisions_are(first, last);
     if (is_withheld)
         return revisions + " compacted, and older than this user's permission; root can read them";
     return revisions + " compacted, and in no member's history on disk" +

@@ -139,8 +139,9 @@ class Judge {
     }
 
     [[nodiscard]] Verdict recreation() const {
-        if (!wanted_ || rules_.included.raw)
-            return Write{change_.target->value, !wanted_ && is_stored_object(change_.target->value)};
+        // An object that cannot be decoded can only get its old bytes.
+        if (!wanted_) return Write{change_.target->value, is_stored_object(change_.target->value)};
+        if (rules_.included.raw) return Write{change_.target->value};
         return Write{encode(recreated(*wanted_, present_ ? &*present_ : nullptr))};
     }
 
@@ -154,8 +155,9 @@ class Judge {
         // The API server creates its own Namespaces and its Service again.
         const bool is_of_api_server = present_ && wanted_ && main_manager_of(*present_) == "kube-apiserver" &&
                                       main_manager_of(*wanted_) == "kube-apiserver";
+        const bool is_of_controller = present_ && present_->is_derived() && present_->is_managed();
         // Somebody has created the object again, and may rely on it by now.
-        if (!is_of_api_server && (!present_ || !present_->is_derived() || !present_->is_managed()))
+        if (!is_of_api_server && !is_of_controller)
             return Omit{Omission::conflict,
                         "it was created again. To get the old object, delete the new one with kubectl, and "
                         "revert again"};
@@ -310,18 +312,23 @@ std::optional<Change> replanned(const Change& planned, const std::optional<KeyVa
     const std::optional<Object> now = object_in(present), before = object_in(planned.current),
                                 after = object_in(planned.target);
     if (!planned.target) {
-        const bool is_same = now && before && now->uid() == before->uid() && declare_the_same(*now, *before);
-        return is_same ? std::optional(Change{present, std::nullopt}) : std::nullopt;
+        // A deletion still applies only to the same object with the same manifest.
+        if (!now || !before) return std::nullopt;
+        if (now->uid() != before->uid() || !declare_the_same(*now, *before)) return std::nullopt;
+        return Change{present, std::nullopt};
     }
     if (recreates(planned)) {
+        // The name is free, or its holder is about to go, or is only an empty default.
         if (!present || (now && (now->is_terminating() || is_new_default_account(*now))))
             return Change{present, planned.target};
-        return now && after && (now->uid() == after->uid() || now->is_derived()) ? std::optional(nothing)
-                                                                                 : std::nullopt;
-    }
-    if (!now || !before || !after || now->uid() != before->uid() ||
-        now->envelope_head != before->envelope_head)
+        if (!now || !after) return std::nullopt;
+        // The object is back already, or a controller has made an equivalent one.
+        if (now->uid() == after->uid() || now->is_derived()) return nothing;
         return std::nullopt;
+    }
+    // An update is merged anew, which needs the same object in the same format.
+    if (!now || !before || !after) return std::nullopt;
+    if (now->uid() != before->uid() || now->envelope_head != before->envelope_head) return std::nullopt;
     const std::optional<Object> result = lacks_owners_of(*before, *after)
                                              ? with_owners(*now, after->owner_references())
                                              : without_change(*now, *before, *after);

@@ -120,9 +120,13 @@ Result<void> omit_ownerless(Client& client, RevertPlan& plan) {
     if (!relatives) return relatives.error();
     std::set<std::string> undecoded;  // Any object of such a name may be the owner.
     const auto name_in = [](const std::string& key) { return key.substr(key.rfind('/') + 1); };
-    for (const Relative& relative : *relatives)
-        (relative.uid.empty() ? undecoded : uids)
-            .insert(relative.uid.empty() ? name_in(relative.key) : relative.uid);
+    for (const Relative& relative : *relatives) {
+        if (relative.uid.empty()) {
+            undecoded.insert(name_in(relative.key));
+        } else {
+            uids.insert(relative.uid);
+        }
+    }
     for (const Change& change : plan.objects)
         if (change.target && !planned_uids.contains(key_of(change)))
             undecoded.insert(name_in(key_of(change)));

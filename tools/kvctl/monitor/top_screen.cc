@@ -34,7 +34,9 @@ std::string aligned(const std::vector<TopRow>& rows) {
     for (const TopRow& row : rows) {
         for (std::size_t at = 0; at < row.size(); ++at) {
             const std::string padding(widths.at(at) - row.at(at).size(), ' ');
-            text += (at == 0 ? "" : "  ") + (at < 2 ? row.at(at) + padding : padding + row.at(at));
+            if (at > 0) text += "  ";
+            const bool is_left_aligned = at < 2;
+            text += is_left_aligned ? row.at(at) + padding : padding + row.at(at);
         }
         text.erase(text.find_last_not_of(' ') + 1).append("\n");
     }

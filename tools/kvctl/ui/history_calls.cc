@@ -127,7 +127,8 @@ UiReply ui_history(const UiCall& call) {
     for (auto each = changes.rbegin(); each != changes.rend(); ++each)
         times[each->revision] = lookup.time_of(each->revision).value_or(Moment{});
     const auto event_json = [](const WatchEvent& event) {
-        const char* kind = !event.is_put ? "deleted" : event.kv.version == 1 ? "created" : "changed";
+        const char* kind = "deleted";
+        if (event.is_put) kind = event.kv.version == 1 ? "created" : "changed";
         return JsonObject().add_bytes("key", event.kv.key, false).add("kind", std::string(kind)).text();
     };
     const auto revision_json = [&](const ChangesOfRevision& each) {

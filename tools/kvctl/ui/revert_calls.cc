@@ -46,7 +46,8 @@ JsonObject listing_of(const RevertPlan& plan, std::span<const Change> changes,
         for (const Change& change : part.first(std::min(part.size(), listed_changes_max - listed.size())))
             listed.push_back(&change);
     const auto event_json = [&](const Change* change) {
-        const char* kind = !change->target ? "deleted" : change->current ? "changed" : "created";
+        const char* kind = "deleted";
+        if (change->target) kind = change->current ? "changed" : "created";
         const auto reason = plan.reasons.find(key_of(*change));
         return JsonObject()
             .add_bytes("key", key_of(*change), false)
@@ -111,8 +112,10 @@ UiReply ui_revert(const UiCall& call) {
     if (!fits_one_transaction(*plan) && call.number("inParts") == 0)
         return Error{Code::too_large, "these changes are too much for one transaction"};
     std::size_t done = 0;
-    const Result<Revision> revision =
-        apply_revert(call.client, *plan, [&](std::size_t written) { return done = written, true; });
+    const Result<Revision> revision = apply_revert(call.client, *plan, [&](std::size_t written) {
+        done = written;
+        return true;
+    });
     if (revision)
         return JsonObject()
             .add("revision", revision->value)

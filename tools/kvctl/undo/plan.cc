@@ -12,7 +12,10 @@ namespace {
 // A TTL on a key that was permanent is part of the mistake. Sparing that key would let it expire.
 bool is_owned_now(const Change& change) {
     const auto& [now, wanted] = change;
-    return now && (now->lease || (has_ttl(*now) && (!wanted || wanted->lease || has_ttl(*wanted))));
+    if (!now) return false;
+    if (now->lease) return true;
+    const bool was_permanent = wanted && !wanted->lease && !has_ttl(*wanted);
+    return has_ttl(*now) && !was_permanent;
 }
 
 // A key that has a TTL now keeps it, in place of the one that has ended.

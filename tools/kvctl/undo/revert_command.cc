@@ -94,10 +94,10 @@ std::optional<std::string> misuse_of_action(const RevertFlags& flags) {
     if (actions > 1)
         return "choose one of --namespace, --crd and --object. An object in a namespace is --object "
                "KIND/NAMESPACE/NAME";
-    if (!flags.actions.empty() && (actions > 0 || flags.revision || flags.at || flags.backup))
+    const bool names_past = flags.revision || flags.at || flags.backup;
+    if (!flags.actions.empty() && (actions > 0 || names_past))
         return "--action cannot be used with --rev, --at, --from, --namespace, --crd or --object";
-    if (flags.has_all_changes &&
-        (!flags.kubernetes_namespace || !(flags.revision || flags.at || flags.backup)))
+    if (flags.has_all_changes && (!flags.kubernetes_namespace || !names_past))
         return "--all-changes needs --namespace, and the state to go back to, with --at, --rev or --from";
     if (flags.names_action() && (!flags.keys.prefix || !flags.keys.key.ends_with('/')))
         return "--action, --namespace, --crd and --object need no KEY, or kube-apiserver's prefix with a "
