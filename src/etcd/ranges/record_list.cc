@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/check.h"
 #include "etcd/replies/layout.h"
 
 namespace kvbus::etcd {
@@ -37,6 +38,7 @@ KeyOrderPages RecordList::first_pass() const {
 }
 
 void RecordList::measure_page(RevisionPin& pin, std::size_t bytes, OnMeasured done) {
+    KV_CHECK(!is_measured_, "the first pass runs once");
     if (!pass_) pass_ = first_pass();
     const PageRequest request = pass_->request();
     pin.read(request, bytes, [this, &pin, at = request.options.revision, done = std::move(done)](auto& page) {
@@ -85,6 +87,7 @@ RecordList::Sorted RecordList::take(std::set<Sorted, InOrder>::iterator entry) {
 // --- the second pass ---------------------------------------------------------------------------------------
 
 void RecordList::read_page(const RevisionPin& pin, std::size_t bytes, OnPage done) {
+    KV_CHECK(is_measured_, "the second pass follows the first");
     if (is_sorted()) return read_sorted(pin, bytes, std::move(done));
     if (!pass_) pass_.emplace(selection_, false);
     if (pass_->is_done()) return done(records_changed);

@@ -4,6 +4,7 @@
 #include <deque>
 #include <utility>
 
+#include "base/check.h"
 #include "etcd/ranges/record_list.h"
 #include "etcd/replies/layout.h"
 #include "etcd/replies/pacer.h"
@@ -70,6 +71,7 @@ class PagedReply final : public Handler {
 
     // The text before the first list waits for that list's first page, so that a failure is a plain error.
     void begin() {
+        KV_CHECK(gaps_.size() == lists_.size(), "all lists are measured before the reply begins");
         if (layout_.bytes == 0) {
             std::size_t bytes = 0;
             for (const Gap& gap : gaps_)

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "etcd/replies/layout.h"
 #include "etcd/services/translation.h"
 
@@ -25,6 +26,7 @@ wire::WatchRequest LargeRevision::request(const client::WatchPlace& place, std::
 }
 
 void LargeRevision::advance() {
+    KV_CHECK(left_.events > 0, "a large revision ends with its last event");
     const std::size_t bytes = pacer_.begin_page(left_.bytes / left_.events);
     if (bytes == 0) return;
     client::read_events(call_.client(), request(place_, bytes),
