@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "machine/migration/step.h"
 
 namespace kvbus::node {
@@ -192,6 +193,7 @@ void HistoryRecorder::skip_to(Revision revision) {
 
 void HistoryRecorder::submit() {
     if (block_.first == block_.end) return;
+    KV_CHECK(block_.first < block_.end, "the end of a block never moves back");
     block_.preamble.unrecorded_prefixes = unrecorded_prefixes_;
     for (; !times_.empty() && times_.front().last < block_.end.revision; times_.pop_front())
         block_.preamble.times.push_back(times_.front());

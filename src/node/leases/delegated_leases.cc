@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "base/sometimes.h"
 #include "machine/deadlines.h"
@@ -95,6 +96,7 @@ void DelegatedLeases::extend(LeaseId lease, machine::ClusterTime deadline) {
 
 void DelegatedLeases::forget(LeaseId lease) {
     if (const auto known = renewable_.extract(lease)) by_deadline_.erase({known.mapped(), lease});
+    KV_CHECK(by_deadline_.size() == renewable_.size(), "each renewable lease has one deadline");
 }
 
 }  // namespace kvbus::node

@@ -11,6 +11,7 @@
 #include <map>
 #include <string>
 
+#include "base/check.h"
 #include "base/time.h"
 #include "node/pending.h"
 
@@ -58,6 +59,7 @@ class WatchKeepAlive {
     void remove(const Requester& requester) {
         if (requester.hold == 0) return;
         std::size_t& count = is_orphan(requester) ? orphans_ : find(requester.route)->watches;
+        KV_CHECK(count > 0, "a held watch is counted in its hold, or as an orphan");
         --count;
     }
     void clear() {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
+
 namespace kvbus::node {
 namespace {
 
@@ -35,6 +37,7 @@ Result<const wire::DatabasePiece*> DatabaseFiles::read(Instant now, std::uint64_
                      "so much was overwritten during the snapshot that the member has no memory to keep it; "
                      "raise --memory-budget, or use 'kvctl snapshot save', which reads from disk"};
     if (file.state == FileState::readable && offset == file.offset + file.piece.bytes.size()) {
+        KV_CHECK(file.writer != nullptr, "only a failure takes the writer from a file");
         file.offset = offset;
         file.piece.bytes = file.writer->next(database_piece_bytes);
     }
