@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "base/check.h"
 #include "kvctl/kubernetes/actions/object_change.h"
 #include "kvctl/kubernetes/layout.h"
 #include "kvctl/kubernetes/merge.h"
@@ -139,6 +140,7 @@ class Judge {
     }
 
     [[nodiscard]] Verdict recreation() const {
+        KV_CHECK(change_.target, "only an object that is wanted is created again");
         // An object that cannot be decoded can only get its old bytes.
         if (!wanted_) return Write{change_.target->value, is_stored_object(change_.target->value)};
         if (rules_.included.raw) return Write{change_.target->value};
@@ -179,6 +181,7 @@ class Judge {
     }
 
     [[nodiscard]] Verdict deletion() const {
+        KV_CHECK(present_ && mistake_ && !change_.target, "a deletion is judged on decoded objects");
         if (present_->is_terminating()) return Unchanged{};
         // The object has become the work of somebody else.
         if (present_->uid() != mistake_->uid() || !declare_the_same(*present_, *mistake_))
@@ -192,6 +195,7 @@ class Judge {
     }
 
     [[nodiscard]] Verdict update() const {
+        KV_CHECK(present_ && mistake_ && wanted_, "an update merges three decoded objects");
         if (present_->is_terminating() && !wanted_->is_terminating()) {
             if (present_->type() != "Namespace") return recreation();
             // The namespace's contents have to come back with it.
@@ -282,6 +286,7 @@ void add_objects(RevertPlan& plan, std::vector<Candidate> candidates, const Obje
         if (write->is_opaque && (object.change.current || !has_no_status))
             opaque_keys.push_back(key_of(object.change));
         if (write->value) {
+            KV_CHECK(object.change.target, "a value is written only for an object that is wanted");
             object.change.target->value = std::move(*write->value);
             object.change.target->ttl = {};  // Kubernetes sets no TTL, even if the history leaves that open.
             object.change.target->lease = {};
