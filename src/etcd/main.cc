@@ -63,7 +63,10 @@ void declare_flags(CLI::App& app) {
         CLI::Option* option = setting.value.empty()
                                   ? app.add_flag(name)
                                   : app.add_option(name)->type_name(std::string(setting.value));
-        option->description(std::string(setting.help))->take_all();
+        std::string help(setting.help);
+        for (const std::string_view usual : {setting.default_value, setting.derived_default})
+            if (!usual.empty()) help.append(" (default: ").append(usual).append(")");
+        option->description(help)->take_all();
         if (setting.is_flag_only) option->group("Command line options");
     }
 }

@@ -75,6 +75,8 @@ struct Setting {
     std::string_view value;                      // It is empty for a boolean flag.
     std::string_view help;
     bool is_flag_only = false;
+    std::string_view default_value{};    // The value that check_options() takes if none is given.
+    std::string_view derived_default{};  // In words, if the default is no fixed value.
 };
 
 [[nodiscard]] std::span<const Setting> setting_table();

@@ -1,7 +1,7 @@
 kvbus_library(kvd
   SOURCES audit_log.cc command_line.cc config.cc dev.cc environment.cc given_settings.cc
           huge_pages.cc join.cc keys.cc node_config.cc process_id.cc recover.cc
-          reload.cc server.cc supervision.cc process_heap.cc running/running_node.cc running/rebuild.cc
+          reload.cc server.cc settings/table.cc supervision.cc process_heap.cc running/running_node.cc running/rebuild.cc
           api/api_settings.cc api/hosted_api.cc history/history_settings.cc history/hosted_history.cc
           peers/peer_port_client.cc witness/small_footprint.cc witness/witness_settings.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire kvbus_node kvbus_storage kvbus_bus kvbus_admin

@@ -22,28 +22,15 @@
 namespace kvbus::kvd {
 namespace {
 
-// A flag belongs to the first group that lists a prefix of its name. deploy/manual.py reads the headings.
-const char* help_group_of(const FlagText& flag) {
-    if (flag.is_api_setting()) return "Options of the etcd API";
-    static const std::pair<const char*, std::vector<const char*>> groups[] = {
-        {"Security options",
-         {"keys", "require-keys", "replace-keys", "http-public", "listen-plain", "audit"}},
-        {"Address options", {"listen-", "advertise-", "socket-dir", "serve-etcd"}},
-        {"Membership options", {"initial-cluster", "join", "new-addresses", "no-auto-promote", "hold-level"}},
-        {"Timing options", {"heartbeat-interval", "election-timeout", "leader-timeout", "request-timeout"}},
-        {"Capacity options", {"disk-free", "memory-", "max-"}},
-        {"MVCC history options", {"history-", "disk-history"}},
-        {"Snapshot and archive options", {"snapshot-", "archive-"}}};
-    for (const auto& [heading, prefixes] : groups)
-        for (const char* prefix : prefixes)
-            if (std::string_view(flag.name).starts_with(prefix)) return heading;
-    return "Options";
+// deploy/manual.py reads these headings.
+std::string help_group_of(Section section) {
+    return section == Section::api ? "Options of the etcd API" : std::string(title_of(section)) + " options";
 }
 
 // Before the file is read.
 std::map<std::string, std::string> origins_in(const CLI::App& app, const std::vector<std::string>& words) {
     std::map<std::string, std::string> origins;
-    for (const FlagText& flag : flag_texts()) {
+    for (const SettingRow& flag : setting_table()) {
         const std::string name = "--" + std::string(flag.name);
         if (app.get_option(name)->count() == 0) continue;
         const bool is_flag = std::ranges::any_of(
@@ -127,7 +114,7 @@ Result<CommandLine> command_line_with(GivenSettings given) {
         const char* const value = std::getenv(variable_of(flag).c_str());
         return std::string(value == nullptr ? "" : value);
     };
-    for (const FlagText& flag : flag_texts()) {
+    for (const SettingRow& flag : setting_table()) {
         if (!value_of(flag.name).empty() && given.origins.emplace(flag.name, variable_of(flag.name)).second)
             flag.parse_into(given.flags, value_of(flag.name));
     }
@@ -153,12 +140,12 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
         "Example: kvd --name n1 --data-dir /var/lib/kvbus\n"
         "         kvd dev            (three members on this machine, for trying things out)");
     std::map<std::string, std::string> texts;
-    for (const auto& flag : flag_texts()) {
+    for (const auto& flag : setting_table()) {
         std::string& value = texts[flag.name] = flag.text_in(line.without_file.flags);
         const std::string name = "--" + std::string(flag.name);
-        const std::string help = flag.help + std::string(changes_while_running(flag.name) ? " [SIGHUP]" : "");
+        const std::string help = flag.description() + (flag.changes_while_running ? " [SIGHUP]" : "");
         auto* option = flag.is_switch() ? app.add_flag(name, value, help) : app.add_option(name, value, help);
-        option->envname(variable_of(flag.name))->group(help_group_of(flag));
+        option->envname(variable_of(flag.name))->group(help_group_of(flag.section));
         if (!value.empty() && !flag.is_switch()) option->capture_default_str();
     }
     app.add_option("--config", line.config_path, "TOML file with flags' names as keys")

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <filesystem>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,7 +14,6 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "config/typed_setting.h"
-#include "etcd/certificates/expiry.h"
 #include "etcd/options.h"
 #include "kvd/history/history_settings.h"
 #include "machine/machine.h"
@@ -91,15 +89,8 @@ struct Config {
     std::string advertised_peer;  // as in node::Config
 
     // kvbus-etcd sets these.
-    bus::Network* network = nullptr;                           // see BusOptions
-    char* const* argv = nullptr;                               // of main(), for running/rebuild.h
-    std::function<void()> on_level_peer_urls;                  // is called once, by the loop thread
-    std::function<Result<void>(node::LogPosition)> on_loaded;  // is called before the node changes its state
-    std::function<Instant(Instant now, node::Node&)> on_turn;  // returns when it must be called again
-    std::function<void()> before_log_grows;                    // is called by the disk thread
-    std::function<std::string()> export_warning;
-    std::function<etcd::CertificateExpiry()> peer_certificate_expiry;
-    std::function<void(std::optional<node::FinalState>)> on_stopped;
+    bus::Network* network = nullptr;  // see BusOptions
+    char* const* argv = nullptr;      // of main(), for running/rebuild.h
 
     // What an operator deletes to reset the member.
     [[nodiscard]] std::string directory_to_delete() const {

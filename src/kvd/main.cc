@@ -58,7 +58,8 @@ int main(int argc, char** argv) {
     }
     config->argv = argv;
     prepare_process(*config);
-    const auto served = serve(*config, line);
+    Host host;
+    const auto served = serve(*config, line, host);
     if (!served.ok()) return fail(served.error());
     finish_log();
     return exit_ok;

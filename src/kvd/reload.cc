@@ -37,8 +37,8 @@ Result<Reloader::Loaded> Reloader::load(const GivenSettings& without_file, const
     auto written = with_file(without_file, path);
     if (!written) return written.error();
     if (const auto next_start = check(*written); !next_start) return next_start.error();
-    for (const FlagText& flag : flag_texts()) {
-        if (!changes_while_running(flag.name) && flag.text_in(in_force.flags) != flag.text_in(written->flags))
+    for (const SettingRow& flag : setting_table()) {
+        if (!flag.changes_while_running && flag.text_in(in_force.flags) != flag.text_in(written->flags))
             continue;
         flag.visit([](auto& value, const auto& next) { value = next; }, in_force.flags, written->flags);
         in_force.origins.erase(flag.name);
@@ -73,11 +73,11 @@ std::optional<Config> Reloader::finish() {
 
 void Reloader::log_changes(const Loaded& loaded) const {
     std::size_t changes = 0;
-    for (const FlagText& flag : flag_texts()) {
+    for (const SettingRow& flag : setting_table()) {
         const std::string before = flag.text_in(in_force_.flags);
         const std::string written = flag.text_in(loaded.written.flags);
         if (before == written) continue;
-        if (changes_while_running(flag.name)) {
+        if (flag.changes_while_running) {
             ++changes;
             log_info(fmt::format("the setting {} is '{}' now, and was '{}'", flag.name, written, before));
         } else {
@@ -90,10 +90,10 @@ void Reloader::log_changes(const Loaded& loaded) const {
 
 std::vector<NodeSetting> Reloader::settings() const {
     std::vector<NodeSetting> all;
-    for (const FlagText& flag : flag_texts()) {
+    for (const SettingRow& flag : setting_table()) {
         if (flag.is_api_setting() && !*in_force_.flags.serve_etcd) continue;
-        const std::string value = flag.text_in(in_force_.flags);
-        const std::string written = flag.text_in(written_.flags);
+        const std::string value = flag.value_in(in_force_.flags);
+        const std::string written = flag.value_in(written_.flags);
         const auto origin = in_force_.origins.find(flag.name);
         all.push_back({flag.name, value, origin == in_force_.origins.end() ? "default" : origin->second,
                        value == written ? "" : "'" + written + "' with the next start"});

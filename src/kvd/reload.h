@@ -21,7 +21,7 @@ class Reloader {
     void begin();
     [[nodiscard]] int fd() const { return results_->fd(); }
     // Call it once fd() is readable. It logs each change, or why there is none. Use only those settings of
-    // the result for which changes_while_running() is true.
+    // the result that change while the member runs.
     [[nodiscard]] std::optional<Config> finish();
 
     [[nodiscard]] std::vector<NodeSetting> settings() const;

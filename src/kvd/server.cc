@@ -172,7 +172,7 @@ Result<void> check_archive_dir(const Config& config) {
     return archive ? Result<void>{} : archive.error();
 }
 
-Result<void> serve(const Config& config, const CommandLine& line) {
+Result<void> serve(const Config& config, const CommandLine& line, Host& host) {
     KV_CHECK((config.form == MemberForm::kvbus_etcd) == (config.network != nullptr));
     KV_CHECK(follows_etcd(config.form) == config.sockets.has_value());
     const Signals stop_signal{SIGTERM, SIGINT};
@@ -237,10 +237,10 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     if (!joined.ok()) return joined.error();
     storage::Recovered& stored = recovered->recovered;
     history.start(config, stored.machine, is_restored || !(stored.last || stored.snapshot));
-    Result<void> ran = run_node(
-        config, line,
-        {*recovered, std::move(*corrupt), *purged, offsite_copies->value_or(""), **loop, **audit,
-         archive->get(), history, published, stop_signal, reload_signal, heap, std::move(certificates)});
+    Result<void> ran = run_node(config, line,
+                                {*recovered, std::move(*corrupt), *purged, offsite_copies->value_or(""),
+                                 **loop, **audit, archive->get(), history, published, stop_signal,
+                                 reload_signal, heap, host, std::move(certificates)});
     if (*archive && !(*archive)->close_within(std::chrono::seconds{5})) {
         loop->reset();
         stop_at_once({Code::io, "the disk of " + std::string(config.archive_dir) +

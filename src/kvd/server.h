@@ -2,6 +2,7 @@
 #pragma once
 
 #include "kvd/command_line.h"
+#include "kvd/running/host.h"
 
 namespace kvbus::kvd {
 
@@ -12,6 +13,6 @@ void prepare_process(const Config& config);                             // befor
 [[nodiscard]] Result<void> check_archive_dir(const Config& config);
 
 // Serves until SIGTERM or SIGINT. An error when the node cannot start.
-[[nodiscard]] Result<void> serve(const Config& config, const CommandLine& line);
+[[nodiscard]] Result<void> serve(const Config& config, const CommandLine& line, Host& host);
 
 }  // namespace kvbus::kvd

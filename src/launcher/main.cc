@@ -22,7 +22,7 @@
 #include "kvd/running/rebuild.h"
 #include "kvd/server.h"
 #include "launcher/directory/data_directory.h"
-#include "launcher/exports/exporter.h"
+#include "launcher/etcd_host.h"
 #include "launcher/peers/peer_network.h"
 #include "launcher/plan.h"
 #include "net/descriptor.h"
@@ -40,6 +40,7 @@ constexpr const char* introduction =
     "kvbus-etcd: runs a kvbus member from etcd's flags, ETCD_* variables or YAML file.\n"
     "Usage: kvbus-etcd [FLAG...]\n\n"
     "The flags are those of etcd 3.5 and 3.6, with or without the prefix experimental-.\n"
+    "A value after a flag is its default.\n"
     "Example: kvbus-etcd --name m1 --data-dir /var/lib/etcd\n";
 
 int fail(const Error& error, int status = exit_error) {
@@ -54,7 +55,7 @@ int fail(const Error& error, int status = exit_error) {
 }
 
 Result<void> redirect_log(const EtcdSettings& settings) {
-    const std::string list = settings.text("log-outputs", "default");
+    const std::string list = settings.text("log-outputs");
     std::set<std::string> outputs;
     for (const std::string_view item : list_items(list))
         outputs.emplace(item.empty() || item == "default" || item == "systemd/journal" ? "stderr" : item);
@@ -86,7 +87,7 @@ void warn_of_overridden(const kvd::GivenSettings& given) {
     const Result<kvd::CommandLine> native = kvd::command_line_with({});
     if (!native) return;
     for (const auto& [name, origin] : native->settings.origins) {
-        const kvd::FlagText* flag = kvd::find_flag(name);
+        const kvd::SettingRow* flag = kvd::find_flag(name);
         if (!given.origins.contains(name)) continue;
         if (const std::string value = flag->text_in(given.flags);
             value != flag->text_in(native->settings.flags))
@@ -108,13 +109,6 @@ Result<kvd::CommandLine> member_settings(kvd::GivenSettings given, const DataDir
 int status_of_refusal(kvd::Flags flags, const DataDirectory& directory) {
     flags.api = {};
     return !directory.has_started_before() && kvd::check(flags) ? exit_error : kvd::exit_configuration;
-}
-
-// The member's own data is whole without the export, so a failure does not change the exit status.
-void export_database(Exporter& exporter, std::optional<node::FinalState> state) {
-    if (const Result<void> written = exporter.export_final_state(std::move(state)); !written)
-        log_warn("member/snap/db is no backup of this member: " + written.error().message +
-                 ". Copy all of the directory 'member' instead");
 }
 
 Result<void> check_ports(const kvd::Config& config) {
@@ -145,7 +139,8 @@ Result<void> check_witness(const kvd::Config& config, const Plan& plan, const Di
 }
 
 // The node's first start fixes the cluster's members, so it must not happen under settings that are refused.
-int run_member(const Plan& plan, DataDirectory& directory, const DirectoryState& state, char* const* argv) {
+int run_member(const EtcdSettings& settings, const Plan& plan, DataDirectory& directory,
+               const DirectoryState& state, char* const* argv) {
     const Signals blocked_in_all_threads{SIGTERM, SIGINT, SIGHUP};
     std::optional<ExitOnSignal> while_preparing(std::in_place);
     const Result<wire::SocketDirectory> sockets = directory.claim(plan.member.flags.socket_dir.empty());
@@ -169,35 +164,14 @@ int run_member(const Plan& plan, DataDirectory& directory, const DirectoryState&
     std::signal(SIGCHLD, SIG_IGN);  // As PID 1 this process inherits the orphans of health checks.
     kvd::prepare_process(*config);
     config->network = network->get();
-    config->on_level_peer_urls = [&] { directory.upgrade_layout(); };
-    bool has_loaded = false;
-    config->on_loaded = [&](node::LogPosition loaded) {
-        has_loaded = true;
-        *audit_file = Descriptor();
-        return directory.on_loaded(loaded);
-    };
     config->argv = argv;
-    const Duration export_timeout = config->is_witness ? Duration{} : plan.export_timeout;
-    Exporter exporter(directory.database_export(), export_timeout, 2 * config->election_timeout);
-    config->export_warning = [&] { return exporter.warning(); };
-    config->peer_certificate_expiry = [&] { return (*network)->certificate_expiry(); };
-    std::optional<node::FinalState> final_state;
-    bool exports = false;
-    if (export_timeout > Duration{}) {
-        config->on_turn = std::bind_front(&Exporter::turn, &exporter);
-        config->before_log_grows = [&] { directory.database_export().withdraw(); };
-        config->on_stopped = [&](std::optional<node::FinalState> stopped) {
-            final_state = std::move(stopped);
-            exports = true;
-        };
-    }
+    EtcdHost host(settings, plan, *config, directory, **network, std::move(*audit_file));
     (*network)->start();
-    const Result<void> served = kvd::serve(*config, *line);
-    directory.finish_upgrade();
-    if (exports) export_database(exporter, std::move(final_state));
+    const Result<void> served = kvd::serve(*config, *line, host);
+    host.finish();
     if (!served) {
         Error error = served.error();
-        if (error.code == Code::damaged || (error.code == Code::invalid_argument && !has_loaded))
+        if (error.code == Code::damaged || (error.code == Code::invalid_argument && !host.has_loaded()))
             error.message += directory.describe_copies();
         return fail(error, kvd::exit_status_of(error.code));
     }
@@ -215,7 +189,7 @@ int run_in(DataDirectory& directory, const EtcdSettings& settings, char* const* 
     if (!plan) return fail(plan.error());
     if (const Result<void> redirected = redirect_log(settings); !redirected) return fail(redirected.error());
     begin_log(settings, *plan);
-    return run_member(*plan, directory, *directory_state, argv);
+    return run_member(settings, *plan, directory, *directory_state, argv);
 }
 
 int run(const EtcdSettings& flags, char* const* argv) {

@@ -13,11 +13,9 @@
 namespace kvbus::launcher {
 namespace {
 
-constexpr std::string_view default_client_url = "http://localhost:2379";
 constexpr Duration default_jwt_lifetime = std::chrono::minutes{5};
-constexpr Duration default_export_timeout = std::chrono::seconds{20};  // Kubernetes kills a pod after 30 s.
 constexpr std::int64_t node_quota_min = 2 << 20;
-constexpr std::int64_t etcd_heartbeat_ms = 100, etcd_election_ms = 1000;  // These are etcd's defaults.
+constexpr std::int64_t etcd_heartbeat_ms = 100;  // The default of etcd.
 
 using Urls = std::vector<EtcdUrl>;
 
@@ -64,8 +62,7 @@ class Planner {
         for (const auto& [name, setting] : settings_.by_flag)
             if (find_flag(name)->group->is_kvbus_only) pass_on(name);
         set(flags_.serve_etcd, {true, "true"});
-        plan_.export_timeout =
-            Duration{settings_.number("export-db-timeout", default_export_timeout.count())};
+        plan_.export_timeout = Duration{settings_.number("export-db-timeout")};
         if (plan_.export_timeout < Duration{})
             return settings_.error("export-db-timeout", "must not be negative");
         plan_.forces_new_cluster = settings_.is_on("force-new-cluster");
@@ -83,7 +80,7 @@ class Planner {
     }
 
     Result<void> add_clients() {
-        Result<Urls> listen = settings_.urls("listen-client-urls", default_client_url);
+        Result<Urls> listen = settings_.urls("listen-client-urls");
         const Result<Urls> by_http = settings_.urls("listen-client-http-urls"),
                            metrics = settings_.urls("listen-metrics-urls");
         Result<Urls> advertised = settings_.urls("advertise-client-urls");
@@ -171,7 +168,8 @@ class Planner {
         const std::int64_t default_heartbeat =
             is_tuned ? etcd_heartbeat_ms : to_milliseconds(raft::Config{}.heartbeat_interval);
         const std::int64_t heartbeat = bounded("heartbeat-interval", default_heartbeat, 5, 10'000);
-        const std::int64_t election = bounded("election-timeout", etcd_election_ms, 50, 100'000);
+        const std::int64_t election =
+            bounded("election-timeout", settings_.number("election-timeout"), 50, 100'000);
         if (election < 5 * heartbeat)
             return settings_.error(
                 settings_.has("election-timeout") ? "election-timeout" : "heartbeat-interval",
@@ -213,8 +211,7 @@ class Planner {
 
     Result<void> add_compaction() {
         constexpr std::string_view flag = "auto-compaction-retention";
-        const std::string mode = settings_.text("auto-compaction-mode", "periodic"),
-                          retention = settings_.text(flag, "0");
+        const std::string mode = settings_.text("auto-compaction-mode"), retention = settings_.text(flag);
         if (mode != "periodic" && mode != "revision")
             return settings_.error("auto-compaction-mode", "must be periodic or revision");
         const bool is_number = retention.find_first_not_of("0123456789") == retention.npos;
@@ -237,15 +234,16 @@ class Planner {
     }
 
     Result<void> add_logging() {
-        std::string level = lower_case(settings_.text("log-level", "info"));
+        std::string level = lower_case(settings_.text("log-level"));
         if (level == "panic" || level == "dpanic" || level == "fatal") level = "error";
         set(flags_.log_level, level);
         if (flags_.log_level.is_malformed())
             return settings_.error("log-level", "must be debug, info, warn, error, panic or fatal");
-        const std::string format = settings_.text("log-format", "console");
+        const std::string format = settings_.text("log-format");
         if (format != "json" && format != "console")
             return settings_.error("log-format", "must be json or console");
-        const bool is_zap = settings_.text("logger") == "zap" && settings_.text("log-format") != "console";
+        const bool is_zap =
+            settings_.text("logger") == "zap" && (format == "json" || !settings_.has("log-format"));
         using enum LogFormat;
         set(flags_.log_format, format == "json" ? setting::Format{is_zap ? json_and_zap : json, "json"}
                                                 : setting::Format{is_zap ? zap : text, "text"});
@@ -261,17 +259,17 @@ class Planner {
 }  // namespace
 
 void Plan::note_origin(const EtcdSettings& settings, const void* field) {
-    const auto flag = std::ranges::find_if(kvd::flag_texts(), [&](const kvd::FlagText& each) {
+    const auto flag = std::ranges::find_if(kvd::setting_table(), [&](const kvd::SettingRow& each) {
         return each.visit([&](const auto& value) { return &value == field; }, member.flags);
     });
-    KV_CHECK(flag != kvd::flag_texts().end());
+    KV_CHECK(flag != kvd::setting_table().end());
     const auto given = settings.by_flag.find(flag->name);
     const bool is_flag = given == settings.by_flag.end() || given->second.origin.starts_with("--");
     member.origins[flag->name] = is_flag ? flag_origin : given->second.origin;
 }
 
 std::string data_dir_of(const EtcdSettings& settings) {
-    return settings.text("data-dir", settings.text("name", default_name) + ".etcd");
+    return settings.text("data-dir", settings.text("name") + ".etcd");
 }
 
 Result<Plan> make_plan(const EtcdSettings& settings, const DirectoryState& directory_state) {

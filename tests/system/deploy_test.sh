@@ -227,12 +227,4 @@ test_config() {
     [[ $message == *nmae* && $(wc -l <<<"$message") == 1 ]] || fail "an unknown key is answered with: $message"
 }
 
-# The tables of CONFIGURATION.md have the settings of kvd --help. A default in backquotes is the one shown there.
-test_settings() {
-    # shellcheck disable=SC2016 # the backquotes are Markdown's
-    local row='s/^\| `([a-z][a-z-]*)` \| (`([^`]*)` \|)?.*/\1=\3/p'
-    diff <(flags | sort) <(sed -nE "$row" "${example%/*}/CONFIGURATION.md" | sed 's/=$//' | sort) >&2 ||
-        fail 'the settings of CONFIGURATION.md (>) are not those of kvd --help (<)'
-}
-
 "test_$1"

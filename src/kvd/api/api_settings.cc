@@ -26,7 +26,7 @@ constexpr std::uint64_t assumed_budget = 1 << 30;  // It applies when no budget 
 Result<void> check_api(const Flags& flags, Config& config) {
     KV_CHECK(config.request_bytes_max != 0 && !config.advertise_client.empty(), "the other checks run first");
     if (!*flags.serve_etcd) {
-        for (const FlagText& flag : flag_texts())
+        for (const SettingRow& flag : setting_table())
             if (flag.is_api_setting() && !flag.text_in(flags).empty())
                 return Error{Code::invalid_argument,
                              "--" + std::string(flag.name) +

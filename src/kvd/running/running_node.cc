@@ -90,9 +90,8 @@ class RunningNode final : public bus::Handler {
                 config_.network->forward_clients(
                     [&server = api_->server()](int fd) { server.adopt_from_peer_port(fd); });
         }
-        if (config_.on_loaded)
-            if (const Result<void> done = config_.on_loaded(node_.log_position()); !done)
-                stop_at_once(done.error());
+        if (const Result<void> done = host_.on_loaded(node_.log_position()); !done)
+            stop_at_once(done.error());
         bus_.add_source(disk_.completions_fd(), [this] { complete(disk_, node_); });
         if (storage::HistoryThread* history = opened_.history.thread())
             bus_.add_source(history->answered().fd(), [history] { history->answered().clear(); });
@@ -103,10 +102,10 @@ class RunningNode final : public bus::Handler {
         });
         log_info("member " + config_.name + " listens " + addresses_of(config_));
         bus_.run(*this);
-        if (config_.on_stopped) node_.store_commit_index(monotonic_now());
+        if (host_.wants_final_state()) node_.store_commit_index(monotonic_now());
         node_.flush_history();
         log_info("member " + config_.name + " stops");
-        if (config_.on_stopped) config_.on_stopped(node_.take_final_state());
+        if (host_.wants_final_state()) host_.on_stopped(node_.take_final_state());
         return has_api_ended_ ? api_->server().result() : outcome_;
     }
 
@@ -135,7 +134,7 @@ class RunningNode final : public bus::Handler {
     void turn(Instant now) override {
         end_after_standstill(now);  // Queued input may arrive only after this turn.
         node_.turn(now);
-        if (config_.on_turn) next_host_turn_ = config_.on_turn(now, node_);
+        next_host_turn_ = host_.on_turn(now, node_);
         bus_.publish(node_.machine().revision());
         bus_.flush();
         if (node_.is_removed()) return end_as_removed();
@@ -150,8 +149,6 @@ class RunningNode final : public bus::Handler {
         if (node_.machine().level() >= machine::level_dealer_router) bus_.change_over();
         // From that format on only a snapshot frees the write-ahead log, and a witness takes none.
         if (node_.machine().level() >= machine::level_wal_only && !config_.is_witness) disk_.upgrade();
-        if (config_.on_level_peer_urls && node_.machine().level() >= machine::level_peer_urls)
-            std::exchange(config_.on_level_peer_urls, {})();
         const Instant end = monotonic_now();
         node_.turn_ended(end);
         if (node_.should_yield(end)) {
@@ -233,17 +230,16 @@ class RunningNode final : public bus::Handler {
         node::Config node =
             node_config(config, opened_.store.identity,
                         {bus_, disk_, opened_.audit, archive_, opened_.history, filesystem_warning_});
-        node.settings = reloader_.settings();
+        node.settings = host_.shown_settings(reloader_.settings(), config);
         node.process_memory = &opened_.heap;
         node.add_process_figures = [this, add_usual = node.add_process_figures](wire::NodeStatus& status) {
             add_usual(status);
-            if (config_.export_warning) status.export_warning = config_.export_warning();
+            status.export_warning = host_.export_warning();
         };
         node.certificate = [this] {
             const etcd::CertificateExpiry expiry =
                 std::min(api_ ? api_->server().shared().certificate_expiry.get() : etcd::CertificateExpiry{},
-                         config_.peer_certificate_expiry ? config_.peer_certificate_expiry()
-                                                         : etcd::CertificateExpiry{});
+                         host_.peer_certificate_expiry());
             return wire::CertificateStatus{expiry.file, static_cast<std::uint64_t>(expiry.expires.count()),
                                            expiry.is_soon() ? 1U : 0U};
         };
@@ -324,13 +320,14 @@ class RunningNode final : public bus::Handler {
     Config in_force_ = config_;
     const Opened& opened_;
     bus::Loop& bus_ = opened_.bus;
+    Host& host_ = opened_.host;
     storage::ArchiveWriter* archive_ = opened_.archive;
     const bool archive_shares_disk_ =
         archive_ != nullptr && share_filesystem(config_.archive_dir, config_.data_dir);
     Reloader reloader_;
     std::string filesystem_warning_ = storage::filesystem_warning(config_.data_dir);
     storage::DiskThread disk_{std::move(opened_.store.store), std::move(opened_.store.snapshots),
-                              machine::Limits{}, stop_at_once, config_.before_log_grows};
+                              machine::Limits{}, stop_at_once, [this] { host_.before_log_grows(); }};
     node::Node node_{for_node(config_),
                      boot_of(std::move(opened_.store.recovered), opened_),
                      {bus_.transport(), disk_, bus_.replies()},
@@ -343,7 +340,7 @@ class RunningNode final : public bus::Handler {
     Result<void> outcome_;
     std::optional<std::uint64_t> machine_memory_;
     Instant next_memory_check_ = at_once;
-    Instant next_host_turn_ = never;  // of Config::on_turn
+    Instant next_host_turn_ = never;  // of Host::on_turn
     const Instant started_ = monotonic_now();
     Instant admitted_at_ = started_;
 };

@@ -9,6 +9,7 @@
 #include "kvd/command_line.h"
 #include "kvd/node_config.h"
 #include "kvd/process_heap.h"
+#include "kvd/running/host.h"
 #include "process/signals.h"
 #include "storage/log_store.h"
 
@@ -28,6 +29,7 @@ struct Opened {
     const Signals& stop;
     const Signals& reload;
     ProcessHeap& heap;
+    Host& host;
     std::optional<etcd::Certificates> certificates;  // of Config::api
 };
 

@@ -79,7 +79,7 @@ class PeerPlanner {
         if (recorded() != nullptr) known = text_of(recorded()->members.at(recorded()->own_name).urls);
         if (known.empty() && listed_ && listed_->contains(plan_.name))
             known = text_of(listed_->at(plan_.name).urls);
-        const auto listen = settings_.urls("listen-peer-urls", default_peer_url);
+        const auto listen = settings_.urls("listen-peer-urls");
         const auto advertised = settings_.urls(advertise_flag, known.empty() ? default_peer_url : known);
         if (!listen || !advertised) return (listen ? advertised : listen).error();
         plan_.peers.listen = *listen;
@@ -267,8 +267,8 @@ class PeerPlanner {
     Plan& plan_;
     kvd::Flags& flags_ = plan_.member.flags;
     const Result<MemberAddresses> listed_ = initial_cluster_in(settings_);
-    const std::string state_ = settings_.text("initial-cluster-state", "new");
-    std::string token_ = settings_.text("initial-cluster-token", "etcd-cluster");
+    const std::string state_ = settings_.text("initial-cluster-state");
+    std::string token_ = settings_.text("initial-cluster-token");
     wire::PeerAddress own_;
     MemberAddresses members_;  // It includes this member.
     bool joins_ = false;

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <sstream>
+#include <utility>
 
-#include "kvd/given_settings.h"
+#include "kvd/settings/table.h"
+#include "launcher/directory/etcd_wal.h"
 
 namespace kvbus::launcher {
 namespace {
@@ -16,22 +18,23 @@ std::vector<FlagGroup> listed_groups() {
   return {
     {Effect::mapped, ordinary, {{"config-file"}},
      "a YAML file, which replaces all other flags and variables"},
-    {Effect::mapped, ordinary, {{"name"}},
+    {Effect::mapped, ordinary, {{"name", text, default_name}},
      "a member keeps its first name, except with force-new-cluster"},
     {Effect::mapped, ordinary, {{"data-dir"}},
      "the data is in the subdirectory member"},
-    {Effect::mapped, ordinary, {{"listen-client-urls"}, {"advertise-client-urls"}, {"listen-metrics-urls"}, {"listen-peer-urls"}},
+    {Effect::mapped, ordinary, {{"listen-client-urls", text, "http://localhost:2379"}, {"advertise-client-urls"}, {"listen-metrics-urls"}, 
+      {"listen-peer-urls", text, default_peer_url}},
      "http, https, unix and unixs URLs; a port has one scheme"},
     {Effect::mapped, ordinary, {{"listen-client-http-urls"}},
      "further client URLs; each one serves both gRPC and JSON"},
-    {Effect::mapped, ordinary, {{"initial-advertise-peer-urls"}, {"initial-cluster"}, {"initial-cluster-state"},
-      {"initial-cluster-token"}},
+    {Effect::mapped, ordinary, {{"initial-advertise-peer-urls"}, {"initial-cluster"}, {"initial-cluster-state", text, "new"},
+      {"initial-cluster-token", text, "etcd-cluster"}},
      "for the first start. The state 'migration' founds a cluster as 'new' does, but keeps the client ports closed until a live migration has finished"},
     {Effect::mapped, ordinary, {{"force-new-cluster", boolean}},
      "the cluster gets a new id, and the former data stays in member/kvbus.former"},
     {Effect::mapped, ordinary, {{"force-new-cluster-bump-amount", number}},
      "as in OpenShift's etcd: with force-new-cluster, the revision rises by so much, and all earlier ones count as compacted"},
-    {Effect::mapped, ordinary, {{"heartbeat-interval", milliseconds}, {"election-timeout", milliseconds}},
+    {Effect::mapped, ordinary, {{"heartbeat-interval", milliseconds}, {"election-timeout", milliseconds, "1000"}},
      "as in etcd. If neither is given, a leader that falls silent is replaced after 350 ms"},
     {Effect::mapped, ordinary, {{"watch-progress-notify-interval", duration}, {"strict-reconfig-check", boolean},
       {"enable-grpc-gateway", boolean}},
@@ -41,13 +44,14 @@ std::vector<FlagGroup> listed_groups() {
      "a value beyond the limit of kvbus, such as 10 MiB for a request, is lowered with a warning"},
     {Effect::mapped, ordinary, {{"quota-backend-bytes", size}},
      "limits the state in memory; the default and maximum is memory-limit, normally 75 % of the machine's or container's memory"},
-    {Effect::mapped, ordinary, {{"auto-compaction-mode"}, {"auto-compaction-retention"}},
+    {Effect::mapped, ordinary, {{"auto-compaction-mode", text, "periodic"}, {"auto-compaction-retention", text, "0"}},
      "history is also compacted near the quota, or without a quota at 2 GiB"},
-    {Effect::mapped, ordinary, {{"log-level"}, {"log-format"}, {"log-outputs"}, {"logger"}},
+    {Effect::mapped, ordinary, {{"log-level", text, "info"}, {"log-format", text, "console"}, {"log-outputs", text, "default"}, {"logger"}},
      "the format is console (plain text, the default) or json. The logger zap writes JSON with etcd's fields level, ts and msg"},
-    {Effect::mapped, ordinary, {{"export-db-timeout", duration}},
-     "only in kvbus: how long a stop may spend on writing member/snap/db. The default is 20s, and 0 turns all exports off"},
-    {Effect::mapped, protective, {{"auth-token", text, {"simple"}}, {"auth-token-ttl", number}},
+    // Kubernetes kills a pod after 30 s.
+    {Effect::mapped, ordinary, {{"export-db-timeout", duration, "20s"}},
+     "only in kvbus: how long a stop may spend on writing member/snap/db; 0 turns all exports off"},
+    {Effect::mapped, protective, {{"auth-token", text, "simple", {"simple"}}, {"auth-token-ttl", number}},
      "tokens have the given lifetime, and are valid at every member, but are no JWTs. By default, and at the latest, they expire 12 hours after their last use. With an empty auth-token, or jwt without priv-key, no password logs in"},
     {Effect::mapped, protective, {{"cert-file"}, {"key-file"}, {"trusted-ca-file"}, {"client-cert-auth", boolean},
       {"client-crl-file"}, {"client-cert-allowed-hostname"}, {"auto-tls", boolean}, {"cipher-suites"}, {"tls-min-version"},
@@ -104,35 +108,42 @@ std::vector<FlagGroup> listed_groups() {
       {"discovery-user"}, {"discovery-password"}},
      "options of features that kvbus lacks"},
 
-    {Effect::refused, protective, {{"bcrypt-cost", number, {"0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10"}}},
+    {Effect::refused, protective, {{"bcrypt-cost", number, "", {"0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10"}}},
      "passwords are hashed with Argon2id at a fixed cost, which stands for a cost of up to 10; remove the setting"},
-    {Effect::refused, protective, {{"host-whitelist", text, {"*"}}},
+    {Effect::refused, protective, {{"host-whitelist", text, "", {"*"}}},
      "the Host header is not checked; remove the setting, and use https"},
-    {Effect::refused, ordinary, {{"proxy", text, {"off"}}},
+    {Effect::refused, ordinary, {{"proxy", text, "", {"off"}}},
      "there is no v2 proxy, and an empty store would take its place; use etcd's gateway or grpc-proxy"},
-    {Effect::refused, ordinary, {{"listen-client"}, {"listen-peer"}, {"listen-plain"}, {"advertise-client"}, {"advertise-peer"},
-      {"advertise-etcd"}, {"join"}, {"serve-etcd", boolean}, {"keys"}, {"require-keys", boolean}, {"replace-keys"},
-      {"gateway-key"}, {"root-key"}},
-     "these are the ports and key files of kvd; a member uses etcd's flags for URLs and certificates instead", true},
   };
 }
 // clang-format on
 
-// Adds the settings of kvd that the table lacks.
+// Adds the rows of the member's table that are no flags of etcd.
 std::vector<FlagGroup> with_own_settings(std::vector<FlagGroup> table) {
-    FlagGroup own{Effect::mapped, ordinary};
-    own.note =
-        "kvbus's own settings, which kvd --help describes. Their variables begin with KVD_, and a "
-        "config-file does not replace them";
-    own.is_kvbus_only = true;
-    for (const kvd::FlagText& setting : kvd::flag_texts()) {
-        const auto has_it = [&](const FlagGroup& group) {
-            return std::ranges::count(group.flags, setting.name, &Flag::name) > 0;
+    FlagGroup own{.effect = Effect::mapped,
+                  .is_protective = ordinary,
+                  .flags = {},
+                  .note =
+                      "kvbus's own settings. Their variables begin with KVBUS_, and a config-file does not "
+                      "replace them",
+                  .is_kvbus_only = true};
+    FlagGroup refused{.effect = Effect::refused,
+                      .is_protective = ordinary,
+                      .flags = {},
+                      .note =
+                          "these are the ports and key files of kvd; a member uses etcd's flags for URLs and "
+                          "certificates instead",
+                      .is_kvbus_only = true};
+    for (const kvd::SettingRow& row : kvd::setting_table()) {
+        const auto has_row = [&](const FlagGroup& group) {
+            return std::ranges::count(group.flags, row.name, &Flag::name) > 0;
         };
-        if (std::ranges::none_of(table, has_it))
-            own.flags.push_back({setting.name, setting.is_switch() ? Type::boolean : Type::text});
+        if (std::ranges::any_of(table, has_row)) continue;
+        (row.etcd_name ? refused : own)
+            .flags.push_back({row.name, row.is_switch() ? Type::boolean : Type::text});
     }
     table.insert(std::ranges::find(table, Effect::none, &FlagGroup::effect), own);
+    table.push_back(refused);
     return table;
 }
 
@@ -148,6 +159,29 @@ std::string wrapped(std::string_view text, std::string_view indent) {
         line.append(line.empty() ? "" : " ").append(word);
     }
     return lines.append(indent).append(line).append("\n");
+}
+
+std::string group_help(const FlagGroup& group) {
+    std::string names;
+    for (const Flag& flag : group.flags) {
+        names.append(names.empty() ? "--" : ", --").append(flag.name);
+        if (!flag.default_text.empty()) names.append("=").append(flag.default_text);
+    }
+    return wrapped(names, "  ") + wrapped(group.note, "      ");
+}
+
+std::string own_flags_help(const FlagGroup& group) {
+    std::string help = "\n" + wrapped("The following flags are " + std::string(group.note) + ".", "");
+    std::optional<kvd::Section> section;
+    for (const Flag& flag : group.flags) {
+        const kvd::SettingRow& row = *kvd::find_flag(flag.name);
+        if (std::exchange(section, row.section) != row.section)
+            help.append("\n").append(kvd::title_of(row.section)).append(" flags:\n");
+        const std::string usual = row.is_switch() ? "" : row.text_in({});
+        help.append("  --").append(flag.name).append(usual.empty() ? "" : "=").append(usual).append("\n");
+        help += wrapped(row.description(), "      ");
+    }
+    return help;
 }
 
 }  // namespace
@@ -170,28 +204,31 @@ std::optional<Flag> find_flag(std::string_view name) {
     if (name.starts_with(experimental)) name.remove_prefix(experimental.size());
     for (const FlagGroup& group : flag_groups())
         for (const Flag& flag : group.flags)
-            if (flag.name == name) return Flag{flag.name, flag.type, flag.harmless_values, &group};
+            if (flag.name == name)
+                return Flag{flag.name, flag.type, flag.default_text, flag.harmless_values, &group};
     return std::nullopt;
 }
 
 std::string_view name_of(Effect effect) {
-    return effect == Effect::mapped ? "mapped" : effect == Effect::none ? "no effect" : "refused";
+    constexpr std::string_view names[] = {"mapped", "no effect", "refused"};
+    return names[static_cast<std::size_t>(effect)];
 }
 
 std::string flags_help() {
     constexpr std::string_view headings[] = {"Mapped flags:", "Flags without effect:", "Refused flags:"};
-    std::string help;
+    std::string help, own_help;
     std::optional<Effect> section;
     for (const FlagGroup& group : flag_groups()) {
+        if (group.is_kvbus_only && group.effect == Effect::mapped) {
+            own_help = own_flags_help(group);
+            continue;
+        }
         if (section != group.effect)
             help.append("\n").append(headings[static_cast<std::size_t>(group.effect)]).append("\n");
         section = group.effect;
-        std::string names;
-        for (const Flag& flag : group.flags)
-            names.append(names.empty() ? "--" : ", --").append(flag.name);
-        help += wrapped(names, "  ") + wrapped(group.note, "      ");
+        help += group_help(group);
     }
-    return help;
+    return help + own_help;
 }
 
 }  // namespace kvbus::launcher

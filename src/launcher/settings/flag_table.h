@@ -24,6 +24,7 @@ struct FlagGroup;
 struct Flag {
     std::string_view name;
     Type type = Type::text;
+    std::string_view default_text{};  // Empty if there is no default, or if the member's table has it.
     std::vector<std::string_view> harmless_values{};  // beside the empty one
     const FlagGroup* group = nullptr;                 // set by find_flag()
 };
@@ -34,7 +35,7 @@ struct FlagGroup {
     bool is_protective;  // The flags affect security or durability, and so are never ignored.
     std::vector<Flag> flags;
     std::string_view note;
-    bool is_kvbus_only = false;  // etcd lacks these flags, so they have no ETCD_* variables
+    bool is_kvbus_only = false;  // etcd lacks these flags, so their variables begin with KVBUS_
 };
 
 [[nodiscard]] std::span<const FlagGroup> flag_groups();

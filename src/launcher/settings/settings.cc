@@ -17,7 +17,7 @@
 namespace kvbus::launcher {
 namespace {
 
-constexpr std::string_view variable_prefix = "ETCD_";
+constexpr std::string_view variable_prefix = "ETCD_", own_variable_prefix = "KVBUS_";
 
 Error stray_word(const std::string& word) {
     if (word == "gateway" || word == "grpc-proxy")
@@ -28,7 +28,7 @@ Error stray_word(const std::string& word) {
 }
 
 std::string flag_name_of(const Variable& variable) {
-    std::string name = lower_case(variable.name.substr(variable_prefix.size()));
+    std::string name = lower_case(variable.name.substr(variable.name.find('_') + 1));
     std::ranges::replace(name, '_', '-');
     return name;
 }
@@ -52,7 +52,7 @@ constexpr std::array<std::string_view, 4> privacy_settings{"witness", "initial-w
 // Images and scripts have ETCD_ variables of their own, which may happen to have the name of one of kvbus's.
 Result<void> note_own_setting(EtcdSettings& settings, const Variable& variable) {
     const std::string message = variable.name + " is not a setting of etcd";
-    const std::string meant = "KVD_" + variable.name.substr(variable_prefix.size());
+    const std::string meant = std::string(own_variable_prefix) + variable.name.substr(variable_prefix.size());
     if (std::ranges::count(privacy_settings, flag_name_of(variable)) > 0)
         return invalid_input(message + "; rename it to " + meant + ", or unset it");
     settings.warnings.push_back(message + ", and is ignored; kvbus's own variable is " + meant);
@@ -76,6 +76,29 @@ Result<void> add_variable(EtcdSettings& settings, const Variable& variable, bool
                          " give different values; remove one of them");
 }
 
+// A flag and the YAML file win over the variable. Other variables with this prefix belong to other programs,
+// or to a Kubernetes service named kvbus.
+Result<void> add_own_variable(EtcdSettings& settings, const Variable& variable) {
+    const std::string name = flag_name_of(variable);
+    const std::optional<Flag> flag = find_flag(name);
+    if (variable.value.empty()) return {};
+    if (!flag) {
+        const auto meant = nearest_name(name, privacy_settings);
+        if (!meant) return {};
+        return invalid_input(variable.name + " is no setting; did you mean " +
+                             variable_for_flag(own_variable_prefix, *meant) + "?");
+    }
+    if (!flag->group->is_kvbus_only) {
+        settings.warnings.push_back(variable.name + " is ignored; the variable of etcd's flag is " +
+                                    variable_for_flag(variable_prefix, flag->name));
+        return {};
+    }
+    if (flag->group->effect != Effect::mapped || settings.has(flag->name)) return {};
+    if (Result<void> checked = check_no_comment(variable); !checked) return checked;
+    if (Result<void> checked = check_no_stray_quote(variable); !checked) return checked;
+    return settings.set(*flag, variable.value, variable.name);
+}
+
 // As in etcd, a file replaces all else.
 Result<EtcdSettings> replace_by_file(const EtcdSettings& given) {
     const std::string path = given.text("config-file");
@@ -83,6 +106,7 @@ Result<EtcdSettings> replace_by_file(const EtcdSettings& given) {
     if (!bytes) return given.error("config-file", bytes.error().message);
     Result<EtcdSettings> file = parse_yaml_settings(*bytes, path);
     if (!file) return file;
+    file->by_flag["config-file"] = given.by_flag.at("config-file");
     for (const auto& [name, setting] : given.by_flag) {
         const Flag flag = *find_flag(name);
         if (flag.group->is_kvbus_only) file->by_flag[name] = setting;
@@ -124,21 +148,24 @@ Result<void> EtcdSettings::set(const Flag& flag, std::string_view value, const s
     return {};
 }
 
-std::string EtcdSettings::text(std::string_view flag, std::string_view otherwise) const {
-    const auto found = by_flag.find(flag);
-    return found == by_flag.end() ? std::string(otherwise) : found->second.value.text;
+std::string EtcdSettings::text(std::string_view flag, std::optional<std::string_view> otherwise) const {
+    if (const auto found = by_flag.find(flag); found != by_flag.end()) return found->second.value.text;
+    return std::string(otherwise.value_or(find_flag(flag).value().default_text));
 }
 
-std::int64_t EtcdSettings::number(std::string_view flag, std::int64_t otherwise) const {
-    KV_CHECK(find_flag(flag).value().type != Type::text, flag);
-    return has(flag) ? by_flag.find(flag)->second.value.number : otherwise;
+std::int64_t EtcdSettings::number(std::string_view flag, std::optional<std::int64_t> otherwise) const {
+    const Flag row = find_flag(flag).value();
+    KV_CHECK(row.type != Type::text, flag);
+    if (const auto found = by_flag.find(flag); found != by_flag.end()) return found->second.value.number;
+    return otherwise.value_or(parse_value(row.type, row.default_text).value().number);
 }
 
 std::vector<std::string> EtcdSettings::items(std::string_view flag) const {
     return nonempty_items(text(flag));
 }
 
-Result<std::vector<EtcdUrl>> EtcdSettings::urls(std::string_view flag, std::string_view otherwise) const {
+Result<std::vector<EtcdUrl>> EtcdSettings::urls(std::string_view flag,
+                                                std::optional<std::string_view> otherwise) const {
     if (text(flag, otherwise).empty()) return std::vector<EtcdUrl>{};
     auto parsed = parse_server_urls(text(flag, otherwise));
     if (!parsed) return error(flag, parsed.error().message);
@@ -197,6 +224,11 @@ Result<EtcdSettings> complete_settings(EtcdSettings flags, const std::vector<std
     Result<EtcdSettings> settings =
         flags.has("config-file") ? replace_by_file(flags) : Result<EtcdSettings>(flags);
     if (!settings) return settings;
+    for (const std::string& entry : environment) {
+        const auto variable = variable_in(entry, own_variable_prefix);
+        if (!variable) continue;
+        if (const Result<void> added = add_own_variable(*settings, *variable); !added) return added.error();
+    }
     if (const Result<void> supported = check_refusals(*settings); !supported) return supported.error();
     return settings;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,12 +29,15 @@ struct EtcdSettings {
     [[nodiscard]] Result<void> set(const Flag& flag, std::string_view value, const std::string& origin);
 
     [[nodiscard]] bool has(std::string_view flag) const { return by_flag.contains(flag); }
-    [[nodiscard]] std::string text(std::string_view flag, std::string_view otherwise = {}) const;
-    [[nodiscard]] std::int64_t number(std::string_view flag, std::int64_t otherwise = 0) const;
+    // For a flag that is not set, these return `otherwise`, or else the table's default.
+    [[nodiscard]] std::string text(std::string_view flag,
+                                   std::optional<std::string_view> otherwise = {}) const;
+    [[nodiscard]] std::int64_t number(std::string_view flag,
+                                      std::optional<std::int64_t> otherwise = {}) const;
     [[nodiscard]] bool is_on(std::string_view flag) const { return number(flag) != 0; }
     [[nodiscard]] std::vector<std::string> items(std::string_view flag) const;  // Skips empty items.
     [[nodiscard]] Result<std::vector<EtcdUrl>> urls(std::string_view flag,
-                                                    std::string_view otherwise = {}) const;
+                                                    std::optional<std::string_view> otherwise = {}) const;
     // Returns the first of these flags that is set and not false, or "".
     [[nodiscard]] std::string_view first_given(std::initializer_list<std::string_view> flags) const;
     // The error's message begins with the flag's origin.

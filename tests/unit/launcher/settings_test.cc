@@ -70,10 +70,20 @@ TEST(EtcdVariables, AMisspeltProtectionStopsTheStartAndThoseOfKubernetesDoNot) {
 
 TEST(EtcdVariables, OfKvbussOwnSettingsNameTheRightVariable) {
     for (const std::string name : {"WITNESS", "INITIAL_WITNESS", "DISK_HISTORY", "DISK_HISTORY_SKIP"})
-        EXPECT_THAT(shown(given("", {"ETCD_" + name + "=true"})), HasSubstr("rename it to KVD_" + name));
+        EXPECT_THAT(shown(given("", {"ETCD_" + name + "=true"})), HasSubstr("rename it to KVBUS_" + name));
     const auto settings = given("", {"ETCD_LEADER_PRIORITY=1"});
     ASSERT_EQ(shown(settings), "");
-    EXPECT_THAT(settings->warnings.at(0), HasSubstr("KVD_LEADER_PRIORITY"));
+    EXPECT_THAT(settings->warnings.at(0), HasSubstr("KVBUS_LEADER_PRIORITY"));
+}
+
+TEST(OwnVariables, YieldToAFlagAndIgnoreThoseOfOtherPrograms) {
+    EXPECT_EQ(shown(given("--audit off", {"KVBUS_AUDIT=writes", "KVBUS_WITNESS=\"true\"\r",
+                                          "KVBUS_PORT=tcp://a:1", "KVBUS_KEYS=a.key", "KVBUS_HOLD_LEVEL="})),
+              "audit=off witness=true");
+    EXPECT_THAT(shown(given("", {"KVBUS_WITNES=true"})), HasSubstr("did you mean KVBUS_WITNESS"));
+    EXPECT_THAT(shown(given("", {"KVBUS_DISK_HISTORY=off # no undo"})),
+                StartsWith("error: KVBUS_DISK_HISTORY: "));
+    EXPECT_THAT(given("", {"KVBUS_NAME=a"})->warnings.at(0), HasSubstr("ETCD_NAME"));
 }
 
 TEST(FlagTable, RefusesUnlessTheValueAsksForNothing) {
