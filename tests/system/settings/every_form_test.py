@@ -1,7 +1,7 @@
 """Every setting of both programs is given by flag, by file and by variable, and `kvctl config` shows its value and its origin."""
 from harness.cluster import KVD
 from harness.conditions import HOST
-from settings.fixture import COMMON, SettingsCase, flags_in, url, variable
+from settings.fixture import COMMON, FOUNDING, SettingsCase, flags_in, url, variable
 
 
 class KvbusEtcd(SettingsCase):
@@ -11,7 +11,7 @@ class KvbusEtcd(SettingsCase):
         return self.shown(f"http://{HOST}:{self.ports['m1']}", "m1")
 
     def test_each_setting_in_each_form(self):
-        self.bootstrap(["m1", "m2", "w"], "--initial-witness=w", "--initial-cluster-token=token")
+        self.found_three()
         mapped, _, rest = self.sh("kvbus-etcd --help").partition("Flags without effect:")
         described = flags_in(mapped) | flags_in(rest.partition("own settings")[2])
         self.assertEqual(set(self.shown_at_m1()), described)
@@ -64,7 +64,8 @@ class Kvd(SettingsCase):
     def test_each_setting_in_each_form(self):
         places = {name: self.place(name).partition("=")[2] for name in ("n1", "n2", "w")}
         self.sh("kvctl keys create " + " ".join(map("=".join, places.items())))
-        self.start_all(places, "--initial-witness=w", "--initial-cluster-token=token")
+        self.start("w", *FOUNDING, "--witness", wait=False)
+        self.start_all(["n1", "n2"], *FOUNDING)
         self.sh("kvctl user add kvetcd; kvctl user grant-role kvetcd gateway")
         before = {name: value for name, (value, _) in self.shown(f"tcp://{places['n1']}", "n1").items()}
         client_url = url("https")
@@ -83,7 +84,7 @@ class Kvd(SettingsCase):
         self.assertEqual({*values, "socket-dir"}, described)
 
     def test_the_directory_of_sockets_which_excludes_the_ports(self):
-        values = {"socket-dir": str(self.dir / "sockets"), "listen-peer": url("tcp"), "serve-etcd": "true", "listen-client-urls": url()}
+        values = {"socket-dir": str(self.dir / "sockets"), "serve-etcd": "true", "listen-client-urls": url()}
         for form in ("flag", "file", "variable"):
             origins = self.start_kvd_form(values, form)
             self.assertEqual(self.shown(values["listen-client-urls"], "n1")["socket-dir"], (values["socket-dir"], origins["socket-dir"]))

@@ -7,6 +7,7 @@ from harness.certificates import issue_authority, issue_host, revoke
 from harness.conditions import HOST
 from harness.ports import reserve_ports
 
+FOUNDING = ["--initial-witness=w", "--initial-cluster-token=token"]
 # These values differ from the defaults, and both programs show them as they are written.
 COMMON = {
     "io-threads": "2", "log-level": "debug", "log-format": "json", "http-public": "true", "audit": "writes", "audit-file": "audit.log",
@@ -59,6 +60,7 @@ class SettingsCase(MemberCase):
         issue_authority(self, "ca")
         issue_host(self, "host")
         revoke(self)
+        (self.dir / "sockets").mkdir(mode=0o700)
 
     def needs_etcd(self):
         """kvctl is the only client."""
@@ -70,8 +72,12 @@ class SettingsCase(MemberCase):
         rows = json.loads((self.dir / "shown.json").read_text())
         return {row["setting"]: (row["value"], row["origin"]) for row in rows if row["node"] == member}
 
+    def found_three(self):
+        self.run_member("w", *self.first_start("w", ["m1", "m2", "w"]), *FOUNDING, "--witness", wait=False)
+        self.bootstrap(["m1", "m2"], *FOUNDING, absent=["w"])
+
     def etcds_values(self):
-        """For m1, in a cluster of m1, m2 and the witness w."""
+        """For m1 of found_three()."""
         members = ",".join(f"{name}={self.peer_url(name)}" for name in ("m1", "m2", "w"))
         client_url, http_url = f"http://{HOST}:{self.ports['m1']}", url()
         return COMMON | OF_ETCD | {
