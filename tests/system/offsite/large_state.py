@@ -1,6 +1,7 @@
 """What an off-site copy costs at 2 GB of Pods, under the writes of 5,000 Kubernetes nodes. Needs 16 GB of memory. KVBUS_TEST_SCALE shrinks the state."""
 import json
 import os
+import signal
 import statistics
 import subprocess
 import time
@@ -16,7 +17,13 @@ NAMES = ["n1", "n2", "n3"]
 PODS = int(200_000 * float(os.environ.get("KVBUS_TEST_SCALE", "1")))
 KINDS = {"leases:5000:470": "500:3", f"pods:{PODS}:10000": "100:3", "minions:5000:8000": "17:3", "events:10000:700": "100:0"}  # as in tools/compare
 QUOTA = "--quota-backend-bytes=8000000000"
-ROUNDS, ROUND_SECONDS = 3, 40
+# The speed of a shared host drifts by a quarter within a minute, so each round alternates between short runs with and without the copy.
+ROUNDS, RUNS_PER_ROUND, RUN_SECONDS = 3, 8, 5
+CATCH_UP_SECONDS = 1.5
+
+
+def means_of_rounds(runs):
+    return [statistics.mean(runs[first:first + RUNS_PER_ROUND]) for first in range(0, len(runs), RUNS_PER_ROUND)]
 
 
 @mock.patch("harness.cluster.PATIENCE", 300)
@@ -32,7 +39,7 @@ class LargeState(OffsiteCase):
     def members_cpu_under_load(self):
         """In percent of a core."""
         before = sum(cpu_seconds(self.nodes[name]) for name in NAMES)
-        self.generator.stdin.write(f"1 {ROUND_SECONDS}\n".encode())
+        self.generator.stdin.write(f"1 {RUN_SECONDS}\n".encode())
         run = json.loads(self.generator.stdout.readline())
         self.assertEqual(run["errors"], 0)
         return 100 * (sum(cpu_seconds(self.nodes[name]) for name in NAMES) - before) / run["seconds"]
@@ -60,20 +67,20 @@ class LargeState(OffsiteCase):
         self.load()
         self.start_uploader(flags="", says="Copied a base")
         print(self.log("uploader"), end="")
-        peaks, without, with_copy, requests = [], [], [], []
-        for _ in range(ROUNDS):
-            self.await_copied()
-            first = len(proxy.requests)
+        without, with_copy, begun = [], [], time.monotonic()
+        for _ in range(ROUNDS * RUNS_PER_ROUND):
             with_copy.append(self.members_cpu_under_load())
-            requests += [request for request in proxy.requests[first:] if "/log/" in request[1]]
-            peaks.append(peak_mib(self.nodes["uploader"]))
-            self.stop("uploader")
+            self.nodes["uploader"].send_signal(signal.SIGSTOP)
             without.append(self.members_cpu_under_load())
-            self.start_uploader(flags="")
+            self.nodes["uploader"].send_signal(signal.SIGCONT)
+            time.sleep(CATCH_UP_SECONDS)  # The uploader reads what it has missed, which no run should pay for.
         self.await_copied()
-        count, size = daily_traffic(requests, ROUNDS * ROUND_SECONDS)
-        print(f"the uploader's peak: {max(peaks)} MiB; a day's log: {count:,.0f} requests and {size / 1e9:.1f} GB")
-        cpu = self.ratio_of("members' CPU in % of a core, without and with the copy", without, with_copy)
+        peak = peak_mib(self.nodes["uploader"])
+        segments = [request for request in proxy.requests if request[0] == "PUT" and "/log/" in request[1]]
+        count, _ = daily_traffic(segments, time.monotonic() - begun)
+        _, size = daily_traffic(segments, 2 * len(without) * RUN_SECONDS)
+        print(f"the uploader's peak: {peak} MiB; a day's log: {count:,.0f} requests and {size / 1e9:.1f} GB")
+        cpu = self.ratio_of("members' CPU in % of a core, without and with the copy", means_of_rounds(without), means_of_rounds(with_copy))
 
         self.sh(f"kvctl --endpoints {self.endpoints()} snapshot save local.kvb")
         for name in ("uploader", *NAMES):
@@ -82,6 +89,6 @@ class LargeState(OffsiteCase):
         print(self.sh(f"kvctl offsite list '{self.url}'"), end="")
         rounds = [(self.restore_seconds("local.kvb"), self.restore_seconds(self.url)) for _ in range(ROUNDS)]
         restore = self.ratio_of("seconds of a restore, from a file and from the bucket", *zip(*rounds))
-        self.assertLess(max(peaks), 100)
+        self.assertLess(peak, 100)
         self.assertLess(cpu, 1.05)
         self.assertLess(restore, 2)
