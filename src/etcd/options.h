@@ -24,7 +24,7 @@ namespace kvbus::etcd {
 struct Options {
     std::vector<EtcdUrl> listen;
     std::vector<EtcdUrl> advertised;      // If it is empty, the URLs that the node has published apply.
-    std::vector<EtcdUrl> listen_metrics;  // These serve only health checks and metrics.
+    std::vector<EtcdUrl> listen_metrics;  // URLs that serve only health checks and metrics.
     bool has_anonymous_discovery = true;
     bool serves_json = true;
     bool is_reconfiguration_strict = true;  // A membership change must not risk the quorum.
@@ -33,7 +33,7 @@ struct Options {
     TlsOptions tls;
     std::vector<std::string> endpoints;       // The first of these native endpoints is the local node.
     std::vector<std::string> root_endpoints;  // The root client uses these instead.
-    std::string gateway_key;                  // It is empty without authentication, and under kvbus-etcd.
+    std::string gateway_key;                  // Empty without authentication, and under kvbus-etcd.
     std::string root_key;
     MemberForm form = MemberForm::kvd;
     bool is_in_process = false;  // The node is in this process.
@@ -41,7 +41,7 @@ struct Options {
     std::uint64_t retained_revisions = 0;  // A periodic compaction keeps this many; 0 disables it.
     Duration progress_interval{};
     Duration election_timeout{};
-    std::optional<std::uint32_t> streams_max;  // It limits each connection, and all JSON calls together.
+    std::optional<std::uint32_t> streams_max;  // Limit for each connection, and for all JSON calls together.
     std::uint32_t learners_max = 0;
     std::size_t request_bytes_max = wire::limits::usual_request_bytes;
     std::uint64_t quota_bytes = 0;     // 0 means no quota.
@@ -72,7 +72,7 @@ struct Flags {
 struct Setting {
     std::string_view name;
     std::optional<setting::Field<Flags>> field;  // None: only the command line of kvetcd reads the setting.
-    std::string_view value;                      // It is empty for a boolean flag.
+    std::string_view value;                      // Placeholder in the help; empty for a boolean flag.
     std::string_view help;
     bool is_flag_only = false;
     std::string_view default_value{};    // The value that check_options() takes if none is given.

@@ -17,19 +17,19 @@ namespace kvbus::launcher {
 struct DirectoryState {
     bool has_started_before = false;       // If so, the settings for the first start may be stale.
     bool is_restored = false;              // The data is from a backup, and no node has run on it yet.
-    std::string former_name{};             // It is empty if unknown.
-    std::string former_peer_url{};         // It lists the member's former URLs, and is empty if unknown.
-    bool is_backup_of_one_member = false;  // It is false if unknown.
+    std::string former_name{};             // Empty if unknown.
+    std::string former_peer_url{};         // The member's former URLs; empty if unknown.
+    bool is_backup_of_one_member = false;  // False if unknown.
     std::optional<RestoredCluster> restored_cluster{};
 };
 
 struct Plan {
-    kvd::GivenSettings member{{.form = MemberForm::kvbus_etcd}};  // It has no directories.
+    kvd::GivenSettings member{{.form = MemberForm::kvbus_etcd}};  // The directories are not set yet.
     PeerOptions peers;
     std::string name;
-    std::string peer_url;  // It lists the URLs in etcd's syntax.
+    std::string peer_url;  // A list of URLs in etcd's syntax.
     bool forces_new_cluster = false;
-    std::uint64_t revision_bump = 0;  // It applies to a forced new cluster.
+    std::uint64_t revision_bump = 0;  // Only for a forced new cluster.
     Duration export_timeout{};        // Zero turns the export of member/snap/db off.
     std::vector<std::string> warnings;
 

@@ -12,14 +12,14 @@ namespace {
 constexpr std::uint64_t default_etcd_quota = std::uint64_t{2} << 30;
 constexpr std::uint64_t budget_per_api_thread = 256 << 20;  // Each thread has its own pipes and free memory.
 constexpr std::uint64_t node_buffers_max = 768 << 20;       // the node's queues and caches at their largest
-constexpr std::uint64_t budget_per_stream = 32 << 10;       // It sets the stream limit of a connection.
+constexpr std::uint64_t budget_per_stream = 32 << 10;       // Sets the stream limit of a connection.
 constexpr std::uint64_t default_streams_min = 4096, default_streams_max = 65536;
 // The kernel holds about this much for 150 busy connections. A cgroup counts it, and the process cannot see
 // it.
 constexpr std::uint64_t socket_buffers_max = 32 << 20;
 constexpr std::uint64_t short_headroom_divisor =
     8;  // A member is short when a quarter of the headroom is left.
-constexpr std::uint64_t assumed_budget = 1 << 30;  // It applies when no budget is known.
+constexpr std::uint64_t assumed_budget = 1 << 30;  // Applies when no budget is known.
 
 }  // namespace
 

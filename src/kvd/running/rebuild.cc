@@ -13,7 +13,7 @@ namespace {
 
 constexpr const char* rebuilds_variable = "KVBUS_REBUILDS";
 constexpr std::uint64_t quick_rebuilds_max = 3;
-constexpr Duration rebuild_interval_min = std::chrono::hours{1};  // It applies after the quick ones.
+constexpr Duration rebuild_interval_min = std::chrono::hours{1};  // Applies after the quick rebuilds.
 
 }  // namespace
 

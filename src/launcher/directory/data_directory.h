@@ -74,7 +74,7 @@ class DataDirectory {
     std::string given_path_;
     std::filesystem::path path_;
     std::filesystem::path member_ = path_ / "member";
-    std::filesystem::path home_ = member_;  // It holds the node's files, and is `path_` in the old layout.
+    std::filesystem::path home_ = member_;  // Directory of the node's files; `path_` in the old layout.
     EtcdFiles etcd_files_;
     DatabaseExport export_;
     std::optional<RestoredCluster> awaits_import_;

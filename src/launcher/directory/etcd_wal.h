@@ -37,7 +37,7 @@ struct EtcdMember {
 
 // The cluster that was passed to `etcdutl snapshot restore`, or that of an etcd that is taken over.
 struct RestoredCluster {
-    std::uint64_t id = 0;  // It derives from the members and the token.
+    std::uint64_t id = 0;  // Derived from the members and the token.
     std::string own_name;
     MemberAddresses members;
     std::string wal{};  // Of a restore: the other fields were decoded from these records.

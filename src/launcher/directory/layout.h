@@ -45,7 +45,7 @@ struct Listing {
 enum class Layout : std::uint8_t {
     // The start is refused, and nothing is written.
     is_member_directory,       // --data-dir names our `member` in place of its parent.
-    is_etcd_member_directory,  // It names etcd's.
+    is_etcd_member_directory,  // The path is etcd's subdirectory `member`.
     is_kvd_directory,
     etcd_data,
     foreign_database,  // Someone has put a database beside the node's data.
@@ -67,7 +67,7 @@ enum class Layout : std::uint8_t {
     // The member can start.
     awaits_import,    // of a restore by etcdutl
     awaits_takeover,  // of a stopped etcd
-    old_layout,       // It stays until the cluster's level rules out a rollback.
+    old_layout,       // Kept until the cluster's level rules out a rollback.
     current,          // The node's directory may be new.
 };
 

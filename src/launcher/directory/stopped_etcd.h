@@ -20,9 +20,9 @@ struct WalSegment {
 
 struct StoppedEtcd {
     std::string_view database;
-    std::uint64_t applied = 0;       // This is the database's consistent index.
-    std::string_view raft_snapshot;  // It is the newest file *.snap, or empty.
-    std::vector<WalSegment> log;     // It is sorted by name.
+    std::uint64_t applied = 0;       // The database's consistent index.
+    std::string_view raft_snapshot;  // The newest file *.snap, or empty.
+    std::vector<WalSegment> log;     // Sorted by name.
 };
 
 // Errors: unsupported, with a clause that says what is in the way; unavailable, if that names a remedy too.

@@ -54,8 +54,8 @@ class Exporter {
     Instant begins_at_ = never;
     std::shared_ptr<Attempt> attempt_;
 
-    // These are shared with the jobs.
-    std::atomic<double> disk_rate_ = 0;  // It is the best measurement in bytes a second, or 0.
+    // State shared with the jobs.
+    std::atomic<double> disk_rate_ = 0;  // Best measurement in bytes a second, or 0.
     std::atomic<std::uint64_t> free_bytes_ = UINT64_MAX;
     std::atomic<bool> is_stopping_ = false;
     JobThread jobs_;

@@ -41,7 +41,7 @@ class Handshakes {
     const PeerOptions options_;
     const LinkTimeouts timeouts_ = options_.timeouts;
     std::mutex mutex_;
-    std::map<std::string, LogGate> gates_;  // They rate-limit warnings by topic.
+    std::map<std::string, LogGate> gates_;  // Rate limits of warnings, by topic.
 };
 
 }  // namespace kvbus::launcher

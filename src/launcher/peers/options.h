@@ -18,7 +18,7 @@ struct PeerTlsOptions {
 
 struct PeerOptions {
     std::vector<EtcdUrl> listen;
-    std::vector<wire::PeerAddress> initial_members;  // They supply the URLs that the log still lacks.
+    std::vector<wire::PeerAddress> initial_members;  // Source of the URLs that the log still lacks.
     bool forwards_clients = false;                   // gRPC at an http port reaches etcd's API.
     std::optional<PeerTlsOptions> tls;
     LinkTimeouts timeouts{};

@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::size_t handshakes_max = 128;
 constexpr long connections_max = 1024;
-constexpr int descriptors_kept = 256;  // They are for the node's files, and one more for each handshake.
+constexpr int descriptors_kept = 256;  // For the node's files, and one more for each handshake.
 constexpr Duration file_check_interval = std::chrono::milliseconds{250};
 
 constexpr char tls_first_byte = 0x16, http2_first_byte = 'P';

@@ -270,7 +270,7 @@ class PeerPlanner {
     const std::string state_ = settings_.text("initial-cluster-state");
     std::string token_ = settings_.text("initial-cluster-token");
     wire::PeerAddress own_;
-    MemberAddresses members_;  // It includes this member.
+    MemberAddresses members_;  // Includes this member.
     bool joins_ = false;
 };
 

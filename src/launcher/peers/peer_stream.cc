@@ -44,7 +44,7 @@ bool PeerStream::await(const Transfer& transfer, Instant deadline) const {
     return transfer.end != Transfer::End::closed && left > 0 && poll(&wait, 1, left) != 0;
 }
 
-// It reads byte by byte, since what follows the line belongs to the bus.
+// Reads byte by byte, since what follows the line belongs to the bus.
 std::optional<std::string> PeerStream::read_line(Instant deadline) {
     constexpr std::size_t line_bytes_max = 64;
     for (std::string line; line.size() < line_bytes_max;) {

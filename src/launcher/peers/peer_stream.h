@@ -22,7 +22,7 @@ class PeerStream final : public bus::Stream {
     [[nodiscard]] Transfer write(std::string_view bytes) override;
     [[nodiscard]] bool is_revoked() override;
 
-    // These two block. There is no line if the stream closed, the time passed, or the line is too long.
+    // Both functions block. There is no line if the stream closed, the time passed, or the line is too long.
     [[nodiscard]] std::optional<std::string> read_line(Instant deadline);
     [[nodiscard]] bool write_all(std::string_view bytes, Instant deadline);
 

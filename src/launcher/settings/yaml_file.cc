@@ -117,7 +117,7 @@ class YamlReader {
     [[nodiscard]] Error syntax_error() const {
         const std::string_view problem = parser_.problem == nullptr ? "out of memory" : parser_.problem;
         const bool is_encoding = parser_.error == YAML_READER_ERROR;
-        // These show only later, so the line where the construct began is the one to look at.
+        // Such mistakes show only later, so the line where the construct began is the one to look at.
         const bool is_unfinished =
             problem.starts_with("could not find") || problem.starts_with("found unexpected end");
         const std::size_t line = is_encoding

@@ -27,7 +27,7 @@ struct Base {
     bool starts_chain = false;  // The uploader knew that no log leads to it.
     bool is_encrypted = false;
 
-    // These come from a list.
+    // Facts from the list of objects.
     std::uint64_t parts = 0;  // The parts from 1 to this one exist.
     bool is_complete = false;
     std::uint64_t bytes = 0;
@@ -44,7 +44,7 @@ struct Segment {
     [[nodiscard]] bool continues(wire::LogPlace place) const;
 };
 
-[[nodiscard]] std::string folder_of(ClusterId cluster, std::uint64_t founding);  // It ends with /.
+[[nodiscard]] std::string folder_of(ClusterId cluster, std::uint64_t founding);  // Ends with /.
 [[nodiscard]] bool is_cluster_folder(std::string_view name);
 constexpr const char* base_folder = "base/";
 constexpr const char* log_folder = "log/";

@@ -84,7 +84,7 @@ struct Stanza {
     std::string wrapped_key;
 };
 struct FileHeader {
-    std::vector<Stanza> stanzas;  // Those for other kinds of keys are skipped.
+    std::vector<Stanza> stanzas;  // Stanzas for other kinds of keys are skipped.
     std::string_view signed_text;
     std::string mac;
     std::string_view payload;

@@ -27,7 +27,7 @@ class Downloads final : public std::streambuf {
         return bytes;
     }
 
-    [[nodiscard]] const std::optional<Error>& error() const { return error_; }  // It has ended the stream.
+    [[nodiscard]] const std::optional<Error>& error() const { return error_; }  // Why the stream ended early.
 
   private:
     int_type underflow() override {

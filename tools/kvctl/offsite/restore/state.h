@@ -24,7 +24,7 @@ struct SourceFlags {
 void add_identity_flag(CLI::App& app, SourceFlags& flags);
 void add_target_flags(CLI::App& app, SourceFlags& flags);
 
-// It never returns another state than the target's. An error names the missing or damaged object, and the
+// Never returns another state than the target's. An error names the missing or damaged object, and the
 // latest moment that can be restored. Equal objects and targets give equal heads, on every host.
 // The head's manifest has only its `meta`.
 [[nodiscard]] Result<LoadedBackup> load_state(const std::string& url, const SourceFlags& flags);

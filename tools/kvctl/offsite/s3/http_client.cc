@@ -116,7 +116,7 @@ Result<HttpReply> send(const HttpRequest& request, const std::string& ca_file,
     CURL* const handle = pool.take(curl);
     if (handle == nullptr) return Error{Code::unavailable, "libcurl has no memory"};
 
-    // These keep libcurl from adding headers of its own.
+    // An empty header keeps libcurl from adding headers of its own.
     curl_slist* headers = curl.append(nullptr, "Expect:");
     if (!request.headers.contains("content-type")) headers = curl.append(headers, "Content-Type:");
     for (const auto& [name, value] : request.headers)

@@ -49,7 +49,7 @@ constexpr std::array<KnownError, 12> known_errors{{
     {"ExpiredToken", Code::permission_denied, "the credentials have expired; renew them"},
     {"AccessDenied", Code::permission_denied, "the credentials lack the permission for this"},
     {"InvalidObjectState", Code::io, "the object is in cold storage; have the provider restore it first"},
-    // These have the status 400, and yet come from a bad connection.
+    // The next errors have the status 400, and yet come from a bad connection.
     {"RequestTimeout", Code::unavailable, "the upload has stalled"},
     {"IDPCommunicationError", Code::unavailable, "the token's issuer cannot be reached"},
     {"IncompleteBody", Code::unavailable, "the upload was cut off"},

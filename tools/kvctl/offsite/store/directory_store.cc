@@ -21,7 +21,7 @@ Error file_error(const std::string& doing, const fs::path& path, std::error_code
             "cannot " + doing + " " + path.native() + ": " + error.message()};
 }
 
-// That of the nearest directory that exists.
+// Returns the device of the nearest directory that exists.
 dev_t device_of(fs::path path) {
     struct stat status = {};
     while (stat(path.c_str(), &status) != 0 && path.has_relative_path())

@@ -39,7 +39,7 @@ class Uploader {
     using Endpoints = std::function<std::vector<std::string>()>;
     Uploader(Client& client, Endpoints endpoints, const UploadOptions& options, ClusterId cluster,
              std::uint64_t founding);
-    ~Uploader();  // It abandons what is in flight.
+    ~Uploader();  // Abandons what is in flight.
 
     struct Standing {
         std::optional<Instant> complete_until;  // The repository can restore all writes before it.
