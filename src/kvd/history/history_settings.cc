@@ -13,11 +13,10 @@ Result<DiskHistorySettings> parse_disk_history(const std::string& setting,
     settings.mode = setting == "off" || setting == "false" ? off : on;
     if (settings.mode == off || setting == "on" || setting == "true") return settings;
 
-    const Error invalid{
-        Code::invalid_argument,
-        "--disk-history: '" + setting +
-            "' is not auto, on, off, or bounds such as 720h, 10GiB or 720h,10GiB. A time is in "
-            "hours or less, and a size is at least 1MiB"};
+    const Error invalid{Code::invalid_argument,
+                        "--disk-history: '" + setting +
+                            "' is not auto, on, off, or bounds such as 720h, 10GiB or 720h,10GiB. Each bound "
+                            "needs its unit, and a size is at least 1MiB"};
     bool has_age = false;
     for (const std::string_view item : list_items(setting)) {
         const std::string bound(item);
