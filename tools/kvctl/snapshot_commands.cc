@@ -180,6 +180,8 @@ Result<wire::BackupHead> restore_either_format(std::istream& in, const RestoreFl
 }
 
 Finish restore_copy(const Globals& globals, const RestoreFlags& flags) {
+    if (flags.etcd.is_without_users)
+        return fail(exit_arguments, "--without-users applies only to a snapshot of etcd");
     Result<LoadedBackup> state = offsite::load_state(flags.file, flags.copy);
     if (!state) return fail(exit_input, state.error().message);
     const std::string revision = std::to_string(state->machine.revision().value);

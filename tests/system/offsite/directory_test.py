@@ -37,6 +37,7 @@ class OneMember(OffsiteCase):
         self.assert_restores(early, f"--until {moment}")
         self.assert_restores(deleted, f"--rev {deleted}")
         self.says(f"kvctl snapshot restore copy --data-dir x --rev {last + 1}", 3, f"the nearest is {last}")
+        self.says("kvctl snapshot restore copy --data-dir x --rev 0", 128, "the first one is 1")
         self.says("kvctl snapshot restore copy --data-dir x --until 2001-01-01T00:00Z", 3, "the copy begins with revision 2")
         self.sh("for i in x y; do kvctl snapshot restore copy --data-dir $i --bump-revision 100; done; cmp x/RESTORE y/RESTORE")
         self.assertIn("Verified 1 bases", self.sh("kvctl snapshot verify copy"))
@@ -46,6 +47,16 @@ class OneMember(OffsiteCase):
         self.assertEqual(span["firstRevision"], 2)
         self.sh(f"kvctl snapshot verify {span['url']} --until {span['from']}")
         self.assertRegex(self.sh("kvctl offsite list copy"), r"has 1 bases and \d+ segments.*\n  from \S+ \(revision 2\) to \S+\n")
+
+    def test_other_keys_begin_a_new_chain_and_the_same_keys_do_not(self):
+        self.stop("uploader")
+        self.start_uploader()
+        self.write_segments(1)
+        self.assertIn("has 1 bases", self.sh("kvctl offsite list copy"))
+        self.stop("uploader")
+        self.recipient = self.sh("rm secret.key; kvctl offsite keygen secret.key").strip()
+        self.start_uploader(says="Copied a base")
+        self.assert_restores(self.write_segments(1)[-1])
 
     def test_only_the_secret_key_opens_the_objects_and_age_agrees(self):
         last = self.write("marked-key", "marked-value-2")

@@ -57,6 +57,12 @@ Result<Source> open_source(const std::string& url, const SourceFlags& flags) {
     return Source{std::move(repository), *identities, std::move(*bases)};
 }
 
+// Revision 0 would stand for the newest state, which a script with an unset variable does not mean.
+std::optional<Revision> parse_existing_revision(std::string_view text) {
+    const std::optional<Revision> revision = parse_revision(text);
+    return revision == Revision{} ? std::nullopt : revision;
+}
+
 bool is_damage(const Error& error) {
     return error.code == Code::damaged || error.code == Code::name_not_found;
 }
@@ -253,8 +259,9 @@ void add_target_flags(CLI::App& app, SourceFlags& flags) {
     add_parsed(app, "--until", flags.target.until, parse_time_of_day,
                {"TIME", "is no time such as 2026-12-26T14:03:00Z, or \"2026-12-26 15:03\" in local time",
                 "The state at this time; if not given: the newest"});
-    add_parsed(app, "--rev", flags.target.revision, parse_revision,
-               {"N", not_a_number, "For an off-site copy: the state at this revision"});
+    add_parsed(
+        app, "--rev", flags.target.revision, parse_existing_revision,
+        {"N", "is no revision; the first one is 1", "For an off-site copy: the state at this revision"});
 }
 
 Result<LoadedBackup> load_state(const std::string& url, const SourceFlags& flags) {

@@ -151,9 +151,7 @@ class BucketStore final : public Store {
         const Result<Credentials> found = web.token_file.empty() ? settings->credentials : assume_role(web);
         if (!found) {
             // The former credentials may still be valid.
-            const bool is_transient =
-                found.error().code == Code::unavailable || found.error().code == Code::timeout;
-            return is_transient && !credentials_.secret.empty() ? credentials_ : found;
+            return is_transient(found.error()) && !credentials_.secret.empty() ? credentials_ : found;
         }
         credentials_expiry_ = monotonic_now() + credentials_age_max;
         return credentials_ = *found;

@@ -34,6 +34,10 @@ class Store {
                                             const Visit& visit) = 0;
 };
 
+[[nodiscard]] inline bool is_transient(const Error& error) {
+    return error.code == Code::unavailable || error.code == Code::timeout;
+}
+
 using IsCancelled = std::function<bool()>;
 
 [[nodiscard]] std::unique_ptr<Store> directory_store(std::string path);

@@ -4,7 +4,6 @@
 
 #include "base/clock.h"
 #include "base/invalid_input.h"
-#include "base/random.h"
 #include "client/extensions.h"
 #include "kvctl/add_command.h"
 #include "kvctl/flags.h"
@@ -21,7 +20,8 @@ namespace kvbus::kvctl::offsite {
 namespace {
 
 constexpr int reports_per_interval = 5;
-constexpr Duration stop_time_max = std::chrono::seconds{20};
+// Without a quorum, two calls to the cluster may time out too, and a supervisor allows 40 s in all.
+constexpr Duration stop_time_max = std::chrono::seconds{10};
 
 struct CopyFlags {
     UploadOptions options;
@@ -65,7 +65,7 @@ Result<UploadOptions> options_of(const CopyFlags& flags) {
     }
     if (options.recipients.size() > age::recipients_max)
         return invalid_input("--recipient: there are over 100 keys");
-    options.id = random_seed() | 1;
+    options.id = new_uploader_id(options.recipients);
     return options;
 }
 
@@ -73,9 +73,8 @@ Result<UploadOptions> options_of(const CopyFlags& flags) {
 Result<void> check_store(const std::string& url, const Interruption& interruption) {
     const Result<std::shared_ptr<Store>> store = open_store(url, [&] { return interruption.signal() != 0; });
     const Result<void> listed = store ? (*store)->list("", "", [](auto...) { return false; }) : store.error();
-    return listed || listed.error().code == Code::unavailable || listed.error().code == Code::closed
-               ? Result<void>{}
-               : listed;
+    if (listed || is_transient(listed.error()) || listed.error().code == Code::closed) return {};
+    return listed;
 }
 
 class CopyLoop {
@@ -102,6 +101,10 @@ class CopyLoop {
 
   private:
     Result<void> turn() {
+        if (Result<std::vector<std::string>> found = member_endpoints(globals_, client_)) {
+            const std::lock_guard lock(mutex_);
+            endpoints_ = std::move(*found);
+        }
         const Result<bool> is_chosen = report(options_.interval);
         if (!is_chosen) return retry_or_end(is_chosen.error());
         if (uploader_) {
@@ -161,10 +164,6 @@ class CopyLoop {
     // Returns whether this process shall upload. The leader decides, so that the uploaders agree.
     Result<bool> report(Duration timeout) {
         using std::chrono::ceil, std::chrono::milliseconds;
-        if (Result<std::vector<std::string>> found = member_endpoints(globals_, client_)) {
-            const std::lock_guard lock(mutex_);
-            endpoints_ = std::move(*found);
-        }
         const Uploader::Standing standing = uploader_ ? uploader_->standing() : Uploader::Standing{};
         const Duration retention = options_.keep + options_.base_interval() + options_.check_interval();
         wire::OffsiteReport report{

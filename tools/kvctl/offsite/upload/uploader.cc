@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "base/clock.h"
+#include "base/hash.h"
 #include "base/random.h"
 #include "client/extensions.h"
 #include "kvctl/offsite/age/cipher.h"
@@ -14,7 +15,10 @@
 namespace kvbus::kvctl::offsite {
 namespace {
 
-constexpr std::size_t segment_bytes = 4 << 20, part_bytes = 8 << 20, queued_bytes_max = 32 << 20;
+constexpr std::size_t segment_bytes = 4 << 20, queued_bytes_max = 32 << 20;
+// A member gives up a snapshot that nobody has read for 15 s, so a part must not take that long to send.
+constexpr std::size_t part_bytes_min = 256 << 10, part_bytes_max = 8 << 20;
+constexpr Duration part_time_wanted = std::chrono::seconds{4};
 constexpr std::size_t queued_overhead_bytes = 256;
 // A restore replays at most about as much log as the base has. A member's own snapshots come more often than
 // after this much compressed log, so these bases cost the members no further snapshot.
@@ -22,7 +26,25 @@ constexpr std::uint64_t log_bytes_between_bases_min = 32 << 20;
 // A member keeps only 16 MiB of log behind a new snapshot, so the log is read more often than it is sent.
 constexpr int reads_per_interval = 10;
 
+constexpr std::uint64_t random_id_bits = 0xffff'ffff;
+
+bool have_same_keys(std::uint64_t uploader, std::uint64_t other) {
+    return ((uploader ^ other) & ~random_id_bits) == 0;
+}
+
+std::size_t next_part_bytes(std::size_t part_bytes, Duration sent_in) {
+    if (sent_in > part_time_wanted) return std::max(part_bytes / 2, part_bytes_min);
+    return sent_in < part_time_wanted / 2 ? std::min(part_bytes * 2, part_bytes_max) : part_bytes;
+}
+
 }  // namespace
+
+std::uint64_t new_uploader_id(std::span<const age::Recipient> recipients) {
+    std::uint64_t keys_hash = 0;  // A sum, since the order of the keys does not matter.
+    for (const age::Recipient& recipient : recipients)
+        keys_hash += hash_bytes(age::text_of(recipient));
+    return (keys_hash & ~random_id_bits) | (random_seed() & random_id_bits) | 1;
+}
 
 Uploader::Uploader(Client& client, Endpoints endpoints, const UploadOptions& options, ClusterId cluster,
                    std::uint64_t founding)
@@ -167,7 +189,8 @@ void Uploader::send_segments() {
                 put(log_folder + name_of(first.segment), first.bytes, is_sender_failing_);
             !sent) {
             warn(sent.error().message);
-            if (sent.error().code == Code::timeout) first.segment.uploader = random_seed();
+            if (sent.error().code == Code::timeout)
+                first.segment.uploader = new_uploader_id(options_.recipients);
             pause(options_.interval / 2);
             continue;
         }
@@ -196,14 +219,18 @@ Result<void> Uploader::check_repository() {
     if (!segments) return segments.error();
     wire::LogPlace end = base != nullptr ? base->place : wire::LogPlace{};
     std::uint64_t bytes = 0;
-    for (const Segment* next = nullptr; (next = next_segment(*segments, end)) != nullptr; end = next->last)
+    bool has_other_keys = base != nullptr && !have_same_keys(base->uploader, options_.id);
+    for (const Segment* next = nullptr; (next = next_segment(*segments, end)) != nullptr; end = next->last) {
         bytes += next->bytes;
+        if (!have_same_keys(next->uploader, options_.id)) has_other_keys = true;
+    }
 
     const bool is_broken = base == nullptr || (sent && end.index < sent->index);
     if (is_broken && had_base)
         warn("objects of " + shown_url(options_.url) + " have vanished; a new base follows");
     lock.lock();
-    if (is_broken) {
+    // The former secret key may be lost, so the newest state must need only the present one.
+    if (is_broken || has_other_keys) {
         is_reading_ = has_base_ = false;
     } else if (!is_reading && last_base_.parts == 0) {
         next_start_ = end;
@@ -231,6 +258,7 @@ Result<void> Uploader::copy_base(bool starts_chain, Index at_least) {
     Base base{
         .uploader = options_.id, .starts_chain = starts_chain, .is_encrypted = !options_.recipients.empty()};
     std::string part;
+    std::size_t part_bytes = part_bytes_min;
     const auto begin = [&](const wire::BackupHead& head) -> Result<void> {
         const raft::SnapshotMeta& meta = head.manifest.meta;
         base.place = {meta.last.index, wire::newest_epoch_of(meta.membership).id};
@@ -251,8 +279,11 @@ Result<void> Uploader::copy_base(bool starts_chain, Index at_least) {
     };
     const auto send_part = [&](bool is_last) {
         base.bytes += part.size();
-        return put(base_folder + name_of(base, ++base.parts, is_last), encrypted(std::exchange(part, {})),
-                   is_base_failing_);
+        const Instant begun = monotonic_now();
+        Result<void> sent = put(base_folder + name_of(base, ++base.parts, is_last),
+                                encrypted(std::exchange(part, {})), is_base_failing_);
+        part_bytes = next_part_bytes(part_bytes, monotonic_now() - begun);
+        return sent;
     };
     const auto append = [&](std::string_view bytes) {
         const Result<void> sent =

@@ -9,6 +9,7 @@
 #include <deque>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <thread>
 
 #include <kvbus/client.h>
@@ -24,7 +25,7 @@ struct UploadOptions {
     std::vector<age::Recipient> recipients;  // Without any, nothing is encrypted.
     Duration interval = std::chrono::seconds{10};
     Duration keep = std::chrono::days{30};  // 0: nothing is deleted.
-    std::uint64_t id = 0;                   // A random one for this process.
+    std::uint64_t id = 0;                   // From new_uploader_id().
 
     // A changed state gets a new base after this time, so that old values can expire.
     [[nodiscard]] Duration base_interval() const {
@@ -32,6 +33,10 @@ struct UploadOptions {
     }
     [[nodiscard]] Duration check_interval() const { return base_interval() / 24; }
 };
+
+// The lower half of an id is random. The upper half is a hash of the public keys, so that the names of
+// objects show whether an uploader with these keys can continue their chain.
+[[nodiscard]] std::uint64_t new_uploader_id(std::span<const age::Recipient> recipients);
 
 class Uploader {
   public:
