@@ -3,7 +3,7 @@
 
 libraries=(
     libzmq3-dev cppzmq-dev libmsgpack-cxx-dev librocksdb-dev libcli11-dev libspdlog-dev libfmt-dev
-    libtomlplusplus-dev libabsl-dev robin-map-dev libxxhash-dev libsystemd-dev libmicrohttpd-dev
+    libtomlplusplus-dev libabsl-dev robin-map-dev libxxhash-dev libsystemd-dev
     nlohmann-json3-dev libedit-dev libisal-dev libsodium-dev libzstd-dev
     libboost-dev libnghttp2-dev libssl-dev libprotobuf-dev libyaml-dev libcrypt-dev libcurl4-openssl-dev
 )
@@ -22,7 +22,7 @@ declare -A proof_of=(
     [libfmt-dev]='header fmt/format.h' [libtomlplusplus-dev]='header toml++/toml.h'
     [libabsl-dev]='header absl/container/btree_map.h' [robin-map-dev]='header tsl/robin_map.h'
     [libxxhash-dev]='header xxhash.h' [libsystemd-dev]='header systemd/sd-daemon.h'
-    [libmicrohttpd-dev]='header microhttpd.h' [nlohmann-json3-dev]='header nlohmann/json.hpp'
+    [nlohmann-json3-dev]='header nlohmann/json.hpp'
     [libedit-dev]='header histedit.h' [libisal-dev]='header isa-l/crc.h' [libsodium-dev]='header sodium.h'
     [libzstd-dev]='header zstd.h' [libcurl4-openssl-dev]='header curl/curl.h'
     [libnghttp2-dev]='header nghttp2/nghttp2.h' [libssl-dev]='header openssl/ssl.h' [libyaml-dev]='header yaml.h'

@@ -6,7 +6,7 @@ endforeach()
 configure_file(page_files.h.in ${PROJECT_BINARY_DIR}/generated/admin/page_files.h @ONLY)
 
 kvbus_library(admin
-  SOURCES connections.cc http_server.cc metrics.cc pages.cc published.cc status_page.cc summary.cc
+  SOURCES http_server.cc metrics.cc pages.cc published.cc status_page.cc summary.cc
   DEPENDS kvbus_http
   PRIVATE_DEPENDS fmt::fmt)
 target_compile_options(kvbus_admin PRIVATE ${quick_to_compile})

@@ -11,26 +11,20 @@
 
 #include <kvbus/error.h>
 
-#include "admin/connections.h"
 #include "admin/pages.h"
+#include "http/server.h"
 #include "wire/tcp_url.h"
 
 namespace kvbus::admin {
 
-class HttpServer {
-  public:
-    // Errors: in_use, io. `published` must outlive the server.
-    [[nodiscard]] static Result<std::unique_ptr<HttpServer>> open(const wire::TcpUrl& address,
-                                                                  const Published& published,
-                                                                  const Limits& limits = {});
-    ~HttpServer();
-    HttpServer(const HttpServer&) = delete;
-    HttpServer& operator=(const HttpServer&) = delete;
-
-  private:
-    struct State;
-    explicit HttpServer(std::unique_ptr<State> state);
-    std::unique_ptr<State> state_;
+struct Limits {
+    std::size_t connections = 64;
+    Duration connection_time = std::chrono::seconds{5};  // from accept to the end of the response
 };
+
+// Errors: in_use, io. `published` must outlive the server.
+[[nodiscard]] Result<std::unique_ptr<http::Server>> serve_pages(const wire::TcpUrl& address,
+                                                                const Published& published,
+                                                                const Limits& limits = {});
 
 }  // namespace kvbus::admin

@@ -1,8 +1,7 @@
-pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
-
-# kvetcd and kvctl need no libmicrohttpd.
+# kvetcd needs only the first of these.
 kvbus_library(listener SOURCES exposition.cc listener.cc same_origin.cc DEPENDS kvbus_wire PRIVATE_DEPENDS fmt::fmt)
-kvbus_library(http SOURCES server.cc DEPENDS kvbus_listener PRIVATE_DEPENDS PkgConfig::MICROHTTPD)
+kvbus_library(http SOURCES request_reader.cc server.cc DEPENDS kvbus_listener PRIVATE_DEPENDS fmt::fmt)
+target_compile_options(kvbus_http PRIVATE ${quick_to_compile})
 
 # kvbus_built_in_files(FILE...): writes the source built_in_files.cc, which defines the function of built_in_files.h.
 function(kvbus_built_in_files)

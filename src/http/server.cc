@@ -1,163 +1,223 @@
 #include "http/server.h"
 
-#include <cerrno>
-#include <cstring>
-#include <utility>
+#include <algorithm>
+#include <atomic>
+#include <list>
+#include <thread>
 
-#include <microhttpd.h>
-#include <netdb.h>
+#include <boost/beast/http/status.hpp>
+#include <fmt/chrono.h>
+#include <netinet/in.h>
 
-#include "base/check.h"
+#include "base/clock.h"
+#include "base/poll_set.h"
+#include "base/wake.h"
+#include "http/request_reader.h"
+#include "net/descriptor.h"
+#include "net/transfer.h"
 
 namespace kvbus::http {
 namespace {
 
-constexpr unsigned idle_seconds_max = 120;
+// How long nobody is accepted after that has failed, for lack of descriptors, memory or a connection to
+// evict.
+constexpr Duration accept_pause = std::chrono::milliseconds{100};
 
-struct Upload {
-    std::string body;
-    std::size_t bytes = 0;
-};
-
-ssize_t next_part(void* context, std::uint64_t /*position*/, char* buffer, std::size_t capacity) {
-    Response& response = *static_cast<Response*>(context);
-    if (response.body.empty()) response.body = response.more();
-    if (response.body.empty()) return MHD_CONTENT_READER_END_OF_STREAM;
-    const std::size_t bytes = response.body.copy(buffer, capacity);
-    response.body.erase(0, bytes);
-    return static_cast<ssize_t>(bytes);
+// A response with further parts has no length, and ends with its connection.
+std::string head_of(const Response& response, const Headers& common) {
+    const auto reason = obsolete_reason(boost::beast::http::int_to_status(response.status));
+    std::string head = fmt::format(
+        "HTTP/1.1 {} {}\r\nDate: {:%a, %d %b %Y %T} GMT\r\nConnection: close\r\nContent-Type: {}\r\n",
+        response.status, std::string(reason), fmt::gmtime(std::time(nullptr)), response.type);
+    if (!response.more) head += fmt::format("Content-Length: {}\r\n", response.body.size());
+    for (const Headers* headers : {&common, &response.headers})
+        for (const auto& [name, value] : *headers)
+            head += fmt::format("{}: {}\r\n", name, value);
+    return head + "\r\n";
 }
 
-MHD_Result queue(MHD_Connection* connection, Response response, Headers headers) {
-    constexpr std::size_t part_bytes = 16 << 10;
-    const unsigned status = response.status;
-    headers.emplace(headers.begin(), MHD_HTTP_HEADER_CONTENT_TYPE, response.type);
-    headers.insert(headers.end(), response.headers.begin(), response.headers.end());
-    const auto forget = [](void* context) { delete static_cast<Response*>(context); };
-    MHD_Response* made = response.more
-                             ? MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, part_bytes, next_part,
-                                                                 new Response(std::move(response)), forget)
-                             : MHD_create_response_from_buffer(response.body.size(), response.body.data(),
-                                                               MHD_RESPMEM_MUST_COPY);
-    if (made == nullptr) return MHD_NO;
-    for (const auto& [name, value] : headers)
-        MHD_add_response_header(made, name, value);
-    const MHD_Result queued = MHD_queue_response(connection, status, made);
-    MHD_destroy_response(made);
-    return queued;
-}
+// One connection. The server's thread owns it, except in Stage::answering.
+class Exchange {
+  public:
+    Exchange(Descriptor socket, const ServerOptions& options, Wake& answered)
+        : socket_(std::move(socket)), options_(options), answered_(answered) {}
+    ~Exchange() { shutdown(socket_.fd(), SHUT_RDWR); }  // This unblocks the thread.
 
-MHD_Result add_argument(void* request, MHD_ValueKind /*kind*/, const char* name, const char* /*value*/) {
-    static_cast<Request*>(request)->arguments.emplace_back(name);
-    return MHD_YES;
-}
-
-void on_connection(void* options, MHD_Connection* connection, void** /*context*/,
-                   MHD_ConnectionNotificationCode code) {
-    const int fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
-    static_cast<const ServerOptions*>(options)->on_connection(fd, code == MHD_CONNECTION_NOTIFY_STARTED);
-}
-
-// libmicrohttpd calls this after the headers, for each part of the body, and at the end.
-MHD_Result on_request(void* of_server, MHD_Connection* connection, const char* path, const char* method,
-                      const char* /*version*/, const char* part, std::size_t* part_bytes, void** context) {
-    if (*context == nullptr) {
-        *context = new Upload;
-        return MHD_YES;
+    [[nodiscard]] bool can_be_evicted() const {
+        return stage_ != Stage::answering && monotonic_now() - accepted_ >= options_.eviction_age;
     }
-    const auto& options = *static_cast<const ServerOptions*>(of_server);
-    Upload& upload = *static_cast<Upload*>(*context);
-    if (const std::size_t bytes = std::exchange(*part_bytes, 0); bytes > 0) {
-        upload.bytes += bytes;
-        if (upload.bytes <= options.body_bytes_max) upload.body.append(part, bytes);
-        return upload.bytes <= options.dropped_bytes_max ? MHD_YES : MHD_NO;
+
+    // Returns the time by which advance() must be called.
+    [[nodiscard]] Instant add_to(PollSet& polled) const {
+        const Stage stage = stage_;
+        if (stage == Stage::answering) return never;
+        polled.add(socket_.fd(), stage == Stage::writing ? POLLOUT : POLLIN);
+        return deadline();
     }
-    const auto header = [&](const char* name) -> std::string {
-        const char* value = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, name);
-        return value == nullptr ? "" : value;
+
+    // Does not block. Returns false when the connection is to be closed.
+    [[nodiscard]] bool advance(const PollSet& polled) {
+        if (stage_ == Stage::answering) return true;
+        if (monotonic_now() >= deadline()) return false;
+        if (!polled.is_ready(socket_.fd())) return true;
+        if (stage_ != Stage::writing) return receive();
+        const bool is_open = send_some();
+        if (unsent_.empty()) end_response();
+        return is_open;
+    }
+
+  private:
+    enum class Stage : std::uint8_t {
+        reading,
+        answering,  // thread_ makes the response, and writes it.
+        writing,
+        draining,  // Closing with unread input would reset the connection, and could destroy the response.
     };
-    const bool is_too_large = upload.bytes > options.body_bytes_max;
-    Request request{method,
-                    path,
-                    header("Host"),
-                    header("Origin"),
-                    header("Sec-Fetch-Site"),
-                    is_too_large ? "" : std::move(upload.body),
-                    is_too_large};
-    MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, add_argument, &request);
-    return queue(connection, options.answer(request), options.headers);
-}
 
-void on_completed(void* /*unused*/, MHD_Connection* /*connection*/, void** context,
-                  MHD_RequestTerminationCode /*why*/) {
-    delete static_cast<Upload*>(std::exchange(*context, nullptr));
-}
+    [[nodiscard]] Instant deadline() const { return accepted_ + options_.transfer_time_max; }
+
+    bool receive() {
+        std::string buffer(stage_ == Stage::reading ? reader_.free_bytes() : options_.head_bytes_max, '\0');
+        const Transfer read = read_socket(socket_.fd(), buffer);
+        if (stage_ == Stage::draining) {
+            dropped_bytes_ += read.bytes;
+        } else if (auto outcome = reader_.take({buffer.data(), read.bytes})) {
+            respond_to(std::move(*outcome));
+        }
+        return read.end != Transfer::End::closed && dropped_bytes_ <= options_.dropped_bytes_max;
+    }
+
+    void respond_to(RequestReader::Outcome outcome) {
+        Request* request = std::get_if<Request>(&outcome);
+        is_head_only_ = request != nullptr && request->method == "HEAD";
+        if (request != nullptr && options_.may_block) {
+            stage_ = Stage::answering;
+            thread_ = std::jthread([this, request = std::move(*request)] {
+                send_all(options_.answer(request));
+                end_response();
+                answered_.wake();
+            });
+            return;
+        }
+        unsent_ = output_ =
+            text_of(request != nullptr ? options_.answer(*request) : std::get<Response>(outcome));
+        stage_ = Stage::writing;
+    }
+
+    [[nodiscard]] std::string text_of(const Response& response) const {
+        return head_of(response, options_.headers) + (is_head_only_ ? "" : response.body);
+    }
+
+    // Blocks. It gives up when the client has gone, or does not read.
+    void send_all(const Response& response) {
+        for (output_ = text_of(response); !output_.empty(); output_ = response.more()) {
+            const Instant deadline = monotonic_now() + options_.transfer_time_max;
+            for (unsent_ = output_; !unsent_.empty();) {
+                PollSet writable;
+                writable.add(socket_.fd(), POLLOUT);
+                writable.wait(deadline - monotonic_now());
+                if (monotonic_now() >= deadline || !send_some()) return;
+            }
+            if (!response.more || is_head_only_) return;
+        }
+    }
+
+    // Returns false if the client has gone.
+    bool send_some() {
+        const Transfer written = write_socket(socket_.fd(), unsent_);
+        unsent_.remove_prefix(written.bytes);
+        return written.end != Transfer::End::closed;
+    }
+
+    void end_response() {
+        shutdown(socket_.fd(), SHUT_WR);
+        stage_ = Stage::draining;
+    }
+
+    Descriptor socket_;
+    const ServerOptions& options_;
+    Wake& answered_;
+    const Instant accepted_ = monotonic_now();
+    std::atomic<Stage> stage_ = Stage::reading;
+    RequestReader reader_{options_};
+    bool is_head_only_ = false;
+    std::string output_;
+    std::string_view unsent_;  // the end of output_
+    std::size_t dropped_bytes_ = 0;
+    std::jthread thread_;  // the last member: it uses the others
+};
 
 }  // namespace
 
-Result<std::unique_ptr<Server>> Server::listen(const wire::TcpUrl& address, ServerOptions options) {
-    const addrinfo hints{.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
-    addrinfo* found = nullptr;
-    if (getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found) != 0)
-        return Error{Code::io, "'" + address.host + "' is no IP address"};
-    const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owned(found, freeaddrinfo);
+struct Server::Loop {
+    Loop(Listener bound, ServerOptions given) : listener(std::move(bound)), options(std::move(given)) {}
 
-    std::unique_ptr<Server> server(new Server(std::move(options)));
-    const unsigned flags = MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD |
-                           (address.ipv6 ? MHD_USE_IPv6 : MHD_NO_FLAG);
-    server->daemon_ =
-        MHD_start_daemon(flags, address.port, nullptr, nullptr, on_request, &server->options_,  //
-                         MHD_OPTION_SOCK_ADDR, found->ai_addr,                                  //
-                         MHD_OPTION_CONNECTION_LIMIT, server->options_.connections_max,         //
-                         MHD_OPTION_CONNECTION_TIMEOUT, idle_seconds_max,                       //
-                         MHD_OPTION_NOTIFY_COMPLETED, on_completed, nullptr,                    //
-                         MHD_OPTION_END);
-    if (server->daemon_ == nullptr)
-        return Error{errno == EADDRINUSE ? Code::in_use : Code::io, std::strerror(errno)};
-    return server;
+    void run(const std::stop_token& stop);
+    void accept(int listening);
+    bool evict_oldest();
+
+    Listener listener;
+    const ServerOptions options;
+    Wake wake;
+    std::list<Exchange> exchanges;                                            // the oldest first
+    Instant accepts_from;                                                     // see accept_pause
+    std::jthread thread{[this](const std::stop_token& stop) { run(stop); }};  // last: it uses the others
+};
+
+// Accepts one connection a turn at each address, so that a client that has sent its request is answered
+// before it becomes the oldest, however many others come.
+void Server::Loop::run(const std::stop_token& stop) {
+    const std::stop_callback on_stop(stop, [this] { wake.wake(); });
+    while (!stop.stop_requested()) {
+        PollSet polled;
+        polled.add(wake.fd());
+        Instant deadline = accepts_from;
+        if (accepts_from <= monotonic_now()) {
+            deadline = monotonic_now() + std::chrono::minutes{1};
+            for (const int listening : listener.fds())
+                polled.add(listening);
+        }
+        for (const Exchange& exchange : exchanges)
+            deadline = std::min(deadline, exchange.add_to(polled));
+        polled.wait(deadline - monotonic_now());
+
+        if (polled.is_ready(wake.fd())) wake.clear();
+        exchanges.remove_if([&](Exchange& exchange) { return !exchange.advance(polled); });
+        for (const int listening : listener.fds())
+            if (polled.is_ready(listening)) accept(listening);
+    }
 }
 
-std::unique_ptr<Server> Server::driven(ServerOptions options, std::size_t head_bytes_max) {
-    std::unique_ptr<Server> server(new Server(std::move(options)));
-    ServerOptions* own = &server->options_;
-    server->daemon_ =
-        MHD_start_daemon(MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET, 0, nullptr, nullptr, on_request, own,  //
-                         MHD_OPTION_CONNECTION_LIMIT, own->connections_max,                               //
-                         MHD_OPTION_CONNECTION_MEMORY_LIMIT, head_bytes_max,                              //
-                         MHD_OPTION_NOTIFY_CONNECTION, on_connection, own,                                //
-                         MHD_OPTION_NOTIFY_COMPLETED, on_completed, nullptr,                              //
-#if MHD_VERSION >= 0x00097701
-                         MHD_OPTION_CLIENT_DISCIPLINE_LVL, -3,
-#endif
-                         MHD_OPTION_END);
-    KV_CHECK(server->daemon_ != nullptr, "starting libmicrohttpd: out of file descriptors or memory");
-    return server;
+void Server::Loop::accept(int listening) {
+    if (exchanges.size() < options.connections_max || evict_oldest()) {
+        Descriptor socket(accept4(listening, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+        if (socket) {
+            exchanges.emplace_back(std::move(socket), options, wake);
+            return;
+        }
+        if (errno == EAGAIN || errno == EINTR || errno == ECONNABORTED) return;
+        evict_oldest();  // This frees a descriptor.
+    }
+    accepts_from = monotonic_now() + accept_pause;
 }
 
-Server::~Server() {
-    if (daemon_ != nullptr) MHD_stop_daemon(daemon_);
+bool Server::Loop::evict_oldest() {
+    const auto oldest = std::ranges::find_if(exchanges, &Exchange::can_be_evicted);
+    if (oldest == exchanges.end()) return false;
+    exchanges.erase(oldest);
+    return true;
 }
+
+Server::Server(Listener listener, ServerOptions options)
+    : loop_(std::make_unique<Loop>(std::move(listener), std::move(options))) {}
+
+Server::~Server() = default;
 
 std::uint16_t Server::port() const {
-    return MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_BIND_PORT)->port;
-}
-
-void Server::add(int fd) {
-    const sockaddr unknown{};
-    MHD_add_connection(daemon_, fd, &unknown, sizeof unknown);  // It closes the socket on failure.
-}
-
-void Server::run() {
-    MHD_run(daemon_);
-}
-
-int Server::fd() const {
-    return MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
-}
-
-bool Server::has_work() const {
-    unsigned long long wait_ms = 0;
-    return MHD_get_timeout(daemon_, &wait_ms) == MHD_YES;
+    sockaddr_in6 address{};  // An IPv4 address has its port at the same offset.
+    socklen_t size = sizeof address;
+    getsockname(loop_->listener.fds().front(), reinterpret_cast<sockaddr*>(&address), &size);
+    return ntohs(address.sin6_port);
 }
 
 }  // namespace kvbus::http

@@ -1,7 +1,9 @@
-// The one wrapper of libmicrohttpd. A server either listens with a thread for each connection, or is driven
-// by its owner's event loop.
+// The HTTP/1 server of a member's pages, of kvlab and of `kvctl ui`. Its own thread reads all requests.
+// etcd's API has another one (etcd/http), which shares its ports with HTTP/2.
 //
-// Invariant: connections and the bodies of requests are bounded.
+// Invariants:
+// - A connection serves one request. The number of connections, their memory and their time are bounded.
+// - Connections that are slow to send their requests give way to new ones.
 #pragma once
 
 #include <cstddef>
@@ -9,23 +11,20 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
-#include <kvbus/error.h>
-
-#include "wire/tcp_url.h"
-
-struct MHD_Daemon;
+#include "base/time.h"
+#include "http/listener.h"
 
 namespace kvbus::http {
 
 struct Request {
-    std::string method, path;
+    std::string method, path, query;
     std::string host, origin, fetch_site;  // headers; empty when absent
-    std::string body;
-    bool is_too_large = false;             // then the body is empty
-    std::vector<std::string> arguments{};  // the names in the query
+    std::string body{};
+    bool is_too_large = false;  // then the body is incomplete
 };
 
 using Headers = std::vector<std::pair<const char*, const char*>>;
@@ -34,46 +33,41 @@ struct Response {
     unsigned status = 200;
     std::string body;
     const char* type = "text/plain; charset=utf-8";
-    // The parts after the body, until one is empty. It may block, and is destroyed when the client has gone.
+    // The parts after the body, until one is empty. It needs ServerOptions::may_block, and is destroyed when
+    // the client has gone.
     std::function<std::string()> more{};
     Headers headers{};
 };
 
 struct ServerOptions {
     std::function<Response(const Request&)> answer;
-    unsigned connections_max = 128;
+    bool may_block = true;  // Each call of `answer` gets a thread. Otherwise it runs on the server's.
+    std::size_t connections_max = 128;
+    // At that limit, the oldest connection whose answer is not running is closed once it has this age.
+    Duration eviction_age = std::chrono::milliseconds{500};
+    // Counted from the accept. After an answer that may block, each part of the response has this time anew.
+    Duration transfer_time_max = std::chrono::seconds{20};
+    // It also limits a chunk header or trailer. A browser sends the cookies of all other servers on its host.
+    std::size_t head_bytes_max = 64 << 10;
     std::size_t body_bytes_max = 0;
-    std::size_t dropped_bytes_max = 64 << 20;  // An oversized body beyond this closes the connection.
+    // Gets the start of a body. Once it returns false, the rest is read but not kept.
+    std::function<bool(std::string_view)> keeps_body = [](std::string_view) { return true; };
+    std::size_t dropped_bytes_max = 64 << 20;  // More input after the response closes the connection.
     Headers headers{};                         // added to every response
-    std::function<void(int fd, bool is_open)> on_connection{};  // only for driven()
 };
 
 class Server {
   public:
-    // Calls `answer` from many threads at once. The host is an IP address, and port 0 takes any free port.
-    // Errors: in_use, io.
-    [[nodiscard]] static Result<std::unique_ptr<Server>> listen(const wire::TcpUrl& address,
-                                                                ServerOptions options);
-    // Has no thread and no listening socket. It parses leniently, since some health checks send no Host
-    // header; so it suits only read-only pages with one request a connection.
-    [[nodiscard]] static std::unique_ptr<Server> driven(ServerOptions options, std::size_t head_bytes_max);
-    ~Server();
+    Server(Listener listener, ServerOptions options);
+    ~Server();  // Closes all connections, and waits only for running calls of `answer`.
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
 
-    [[nodiscard]] std::uint16_t port() const;  // only after listen()
-
-    // The following functions are only for a server from driven().
-    void add(int fd);                     // takes over a socket
-    void run();                           // does not block
-    [[nodiscard]] int fd() const;         // readable when run() is due
-    [[nodiscard]] bool has_work() const;  // run() is due anyway
+    [[nodiscard]] std::uint16_t port() const;
 
   private:
-    explicit Server(ServerOptions options) : options_(std::move(options)) {}
-
-    ServerOptions options_;
-    MHD_Daemon* daemon_ = nullptr;
+    struct Loop;
+    std::unique_ptr<Loop> loop_;
 };
 
 }  // namespace kvbus::http

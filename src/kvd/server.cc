@@ -132,10 +132,9 @@ Result<std::uint64_t> read_purge_number(const Config& config) {
 }
 
 // None when nobody asked for it.
-Result<std::unique_ptr<admin::HttpServer>> open_http(const Config& config,
-                                                     const admin::Published& published) {
-    if (!config.listen_http) return std::unique_ptr<admin::HttpServer>();
-    return admin::HttpServer::open(*config.listen_http, published);
+Result<std::unique_ptr<http::Server>> open_http(const Config& config, const admin::Published& published) {
+    if (!config.listen_http) return std::unique_ptr<http::Server>();
+    return admin::serve_pages(*config.listen_http, published);
 }
 
 // None when nobody asked for it.

@@ -43,7 +43,7 @@ class HttpServerTest : public testing::Test {
 
     void open(const Limits& limits = {}) {
         server_.reset();
-        auto opened = HttpServer::open({"127.0.0.1", port()}, published_, limits);
+        auto opened = serve_pages({"127.0.0.1", port()}, published_, limits);
         ASSERT_TRUE(opened.ok()) << opened.error().message;
         server_ = std::move(*opened);
     }
@@ -51,7 +51,7 @@ class HttpServerTest : public testing::Test {
 
     bus::test::ReservedPort port_;
     Published published_;
-    std::unique_ptr<HttpServer> server_;
+    std::unique_ptr<http::Server> server_;
 };
 
 TEST_F(HttpServerTest, TellsWhatIsWrong) {
@@ -96,6 +96,8 @@ TEST_F(HttpServerTest, HealthChecksOfAllKindsAreAnswered) {
     EXPECT_THAT(ask(port(), "GET /health HTTP/1.1", "Connection: keep-alive\r\n"), HasSubstr(healthy));
     EXPECT_THAT(ask(port(), "GET /health HTTP/1.1", "Content-Length: 0\r\n"), HasSubstr(healthy));
     EXPECT_THAT(ask(port(), "GET /health?verbose=1 HTTP/1.1"), HasSubstr(healthy));
+    EXPECT_THAT(ask(port(), "GET /livez?exclude=x&verbose HTTP/1.1"), HasSubstr("[+]loop ok"));
+    EXPECT_THAT(ask(port(), "\r\nGET /health HTTP/1.1\nHost: n1\n\n"), StartsWith("HTTP/1.1 200 OK\r\n"));
 }
 
 // An answer before the end of the body would close the connection under a client that still sends.
@@ -109,6 +111,18 @@ TEST_F(HttpServerTest, AnswersOnceABodyHasCome) {
         ++parts;
     EXPECT_EQ(parts, 600);
     EXPECT_THAT(sender.receive(), testing::AllOf(StartsWith("HTTP/1.1 405 "), testing::EndsWith("}\n")));
+}
+
+TEST_F(HttpServerTest, AChunkedRequestMayComeByteByByte) {
+    open();
+    for (const std::string chunks : {"0\r\n\r\n", "2\r\nab\r\n0\r\n\r\n"}) {
+        const HttpConnection sender(port());
+        for (const char byte : "POST /health HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks) {
+            ASSERT_TRUE(sender.send({&byte, 1}));
+            ASSERT_THAT(ask(port()), HasSubstr(healthy));  // Meanwhile the server reads the byte.
+        }
+        EXPECT_THAT(sender.receive(), StartsWith("HTTP/1.1 405 "));
+    }
 }
 
 TEST_F(HttpServerTest, WhateverHasNoEndIsCutOff) {

@@ -71,7 +71,7 @@ bool have_own_hosts(const std::string& lines) {
 void expect_served(const std::string& host, bool ipv6, bool by_ipv4, bool by_ipv6) {
     constexpr std::uint16_t port = 4372;
     Published published;
-    const auto server = HttpServer::open({host, port, ipv6}, published);
+    const auto server = serve_pages({host, port, ipv6}, published);
     ASSERT_TRUE(server.ok()) << server.error().message;
     if (by_ipv4) {
         EXPECT_THAT(ask(port), HasSubstr("health")) << host;

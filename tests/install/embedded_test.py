@@ -32,7 +32,7 @@ class Embedded(unittest.TestCase):
         self.sh("cmake -B build -G Ninja -DCMAKE_EXPORT_COMPILE_COMMANDS=ON")
 
         cache = (self.dir / "build/CMakeCache.txt").read_text()
-        self.assertEqual(re.findall(r"(?i)rocksdb|spdlog|protobuf|gtest|nlohmann|cli11|microhttpd|\bcpack_", cache), [])
+        self.assertEqual(re.findall(r"(?i)rocksdb|spdlog|protobuf|gtest|nlohmann|cli11|\bcpack_", cache), [])
         self.assertIn("\nCMAKE_BUILD_TYPE:STRING=\n", cache)
         commands = {entry["file"]: entry["command"] for entry in json.loads((self.dir / "build/compile_commands.json").read_text())}
         words = shlex.split(commands[f"{self.dir}/main.cc"])

@@ -15,7 +15,7 @@ file(GLOB page CONFIGURE_DEPENDS ui/page/*)
 kvbus_built_in_files(${page} ${PROJECT_SOURCE_DIR}/src/admin/page/look.css)
 kvbus_library(kvctl
   SOURCES ${sources} built_in_files.cc
-  DEPENDS kvbus_archive kvbus_bolt kvbus_client_extensions kvbus_grpc kvbus_kvbench kvbus_listener kvbus_setting_values kvbus_storage_files
+  DEPENDS kvbus_archive kvbus_bolt kvbus_client_extensions kvbus_grpc kvbus_http kvbus_kvbench kvbus_setting_values kvbus_storage_files
   PRIVATE_DEPENDS CLI11::CLI11 nlohmann_json::nlohmann_json PkgConfig::libedit ${SODIUM_LIBRARY} resolv)
 # With -I, the script tools/compare would hide the standard header <compare>.
 target_compile_options(kvbus_kvctl PUBLIC -iquote${PROJECT_SOURCE_DIR}/tools)

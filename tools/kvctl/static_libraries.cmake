@@ -18,6 +18,6 @@ target_link_options(kvctl PRIVATE -static-libstdc++ -static-libgcc LINKER:--as-n
 set_target_properties(kvctl PROPERTIES LINKS_ARCHIVES ON)  # for tests/system/deploy.cmake
 
 # Debian has no archives of spdlog and fmt, so the parts that kvctl links take them from their headers.
-foreach(part archive base listener storage_files)
+foreach(part archive base http listener storage_files)
   target_compile_options(kvbus_${part} PRIVATE -DFMT_HEADER_ONLY -USPDLOG_COMPILED_LIB -USPDLOG_SHARED_LIB)
 endforeach()

@@ -121,15 +121,16 @@ std::string text_of_file(const std::string& path) {
         if (const auto run = lab.replay(); !run.ok())
             give_up(exit_failure, flags.replay_file + ": " + run.error().message);
     }
-    const auto server = http::Server::listen(
-        address, {.answer = [&lab](const Request& request) { return lab.answer(request); },
-                  .body_bytes_max = body_bytes_max,
-                  .headers = http::same_origin_headers});
-    if (!server.ok())
-        give_up(exit_failure, "cannot listen on " + flags.listen + ": " + server.error().message +
-                                  "; --listen 127.0.0.1:0 takes a free port");
+    auto listener = http::Listener::open(address, "--listen");
+    if (!listener.ok())
+        give_up(exit_failure, listener.error().message + "; --listen 127.0.0.1:0 takes a free port");
+    const http::Server server(std::move(*listener),
+                              {.answer = [&lab](const Request& request) { return lab.answer(request); },
+                               .transfer_time_max = std::chrono::minutes{2},
+                               .body_bytes_max = body_bytes_max,
+                               .headers = http::same_origin_headers});
     std::cout << fmt::format("The sandbox is at http://{}:{}/\nCtrl-C ends it.",
-                             address.ipv6 ? "[" + address.host + "]" : address.host, (*server)->port())
+                             address.ipv6 ? "[" + address.host + "]" : address.host, server.port())
               << std::endl;
 
     int ending = 0;

@@ -68,6 +68,11 @@ bool read_arguments(std::string_view body, UiCall& call) {
 
 }  // namespace
 
+bool Console::may_have_token(std::string_view start_of_body) const {
+    return start_of_body.size() < token.size() ||
+           is_same_secret(start_of_body.substr(0, token.size()), token);
+}
+
 // The body begins with the token and a line end, so that no unauthenticated input is parsed.
 http::Response Console::answer(const http::Request& request) const {
     if (request.is_too_large) return refused_with(413, "the request is too large");

@@ -18,6 +18,7 @@ struct Console {
     values::Decoder decoder;
 
     [[nodiscard]] http::Response answer(const http::Request& request) const;
+    [[nodiscard]] bool may_have_token(std::string_view start_of_body) const;
 };
 
 }  // namespace kvbus::kvctl

@@ -1,8 +1,6 @@
 // ui: the web console.
 #include <cstdio>
-
-#include <netinet/in.h>
-#include <sys/socket.h>
+#include <thread>
 
 #include "base/secrets.h"
 #include "base/text.h"
@@ -13,7 +11,6 @@
 #include "kvctl/interruption.h"
 #include "kvctl/output.h"
 #include "kvctl/ui/console.h"
-#include "kvctl/ui/http_server.h"
 #include "kvctl/values/value_printer.h"
 #include "wire/limits.h"
 
@@ -42,36 +39,33 @@ void add_ui_flags(CLI::App& app, UiFlags& flags) {
     values::add_schemas_flag(app, flags.schemas);
 }
 
-std::uint16_t port_of(const http::Listener& listener) {
-    sockaddr_in address{};
-    socklen_t size = sizeof address;
-    getsockname(listener.fds().front(), reinterpret_cast<sockaddr*>(&address), &size);
-    return ntohs(address.sin_port);
-}
-
 Finish serve_console(const Globals& globals, const UiFlags& flags) {
     const Result<values::Decoder> decoder = values::decoder_for(flags.schemas);
     if (!decoder) return fail(exit_arguments, decoder.error().message);
     Client& client = connect_for_long(globals);
     if (const Result<MemberList> reached = client.members(); !reached) return fail(reached.error());
     if (const auto auth = auth_of(globals, client, /*serializable=*/true); !auth) return fail(auth.error());
-    const Result<http::Listener> listener = http::Listener::open({"127.0.0.1", flags.port}, "--port");
+    Result<http::Listener> listener = http::Listener::open({"127.0.0.1", flags.port}, "--port");
     if (!listener) return fail(listener.error());
     const Console console{globals, client, to_hex(secret_random(ui_token_bytes)), flags.is_read_only,
                           *decoder};
     const Interruption interruption;
+    const http::Server server(
+        std::move(*listener),
+        {.answer = [&](const http::Request& request) { return console.answer(request); },
+         .connections_max = ui_connections_max,
+         .body_bytes_max = ui_body_bytes_max,
+         .keeps_body = [&](std::string_view start) { return console.may_have_token(start); },
+         .dropped_bytes_max = SIZE_MAX,  // A browser reads a refusal only after it has sent the whole body.
+         .headers = http::same_origin_headers});
     // A browser sends the part behind # to no server, so the token gets into no log.
-    if (!write_out("http://127.0.0.1:" + std::to_string(port_of(*listener)) + "/#" + console.token + "\n"))
+    if (!write_out("http://127.0.0.1:" + std::to_string(server.port()) + "/#" + console.token + "\n"))
         return fail(exit_error, cannot_write);
     std::fputs(
         "Open that address in a browser. Whoever has it can act as you, until you press Ctrl-C here.\n",
         stderr);
-    serve_http(*listener,
-               {.answer = [&](const http::Request& request) { return console.answer(request); },
-                .connections_max = ui_connections_max,
-                .body_bytes_max = ui_body_bytes_max,
-                .headers = http::same_origin_headers},
-               console.token, [&] { return interruption.signal() != 0; });
+    while (interruption.signal() == 0)
+        std::this_thread::sleep_for(between_looks);
     return {};
 }
 
