@@ -1,5 +1,5 @@
 kvbus_library(grpc
-  SOURCES connection.cc dial.cc transport.cc
-  DEPENDS kvbus_certificates kvbus_interruption kvbus_wire
+  SOURCES connection.cc transport.cc
+  DEPENDS kvbus_certificates kvbus_net kvbus_wire
   PRIVATE_DEPENDS OpenSSL::SSL PkgConfig::NGHTTP2)
 target_compile_options(kvbus_grpc PRIVATE ${quick_to_compile})

@@ -11,7 +11,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "certificates/verifier.h"
-#include "grpc/dial.h"
+#include "net/dial.h"
 
 namespace kvbus::grpc {
 namespace {
@@ -71,8 +71,9 @@ Transport::Transport(Descriptor socket)
 
 Result<Transport> Transport::open(const EtcdUrl& url, const TlsContext& tls, Instant deadline,
                                   Protocol protocol) {
-    Result<Dialed> dialed =
-        url.socket_path.empty() ? dial(url.address, deadline) : dial_unix(url.socket_path);
+    std::string path = url.socket_path;
+    if (path.starts_with('@')) path[0] = '\0';  // Go's form of an abstract name
+    Result<Dialed> dialed = path.empty() ? dial(url.address, deadline) : dial_unix(path);
     if (!dialed) return dialed.error();
     if (!dialed->socket) return Error{Code::connection, dialed->failure};
     const int on = 1;

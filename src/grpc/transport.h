@@ -19,6 +19,9 @@ struct ssl_ctx_st;
 
 namespace kvbus::grpc {
 
+// This limits a connection with its TLS handshake, or one small call. Either takes up to four round trips.
+constexpr Duration answer_timeout = std::chrono::seconds{10};
+
 struct TlsFiles {
     std::string ca;  // If it is empty, the system's CAs apply.
     std::string certificate;

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/clock.h"
-#include "grpc/dial.h"
 #include "migration/target.h"
 
 namespace kvbus::migration {

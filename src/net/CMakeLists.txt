@@ -1,1 +1,1 @@
-kvbus_library(net SOURCES sockets.cc DEPENDS kvbus_wire)
+kvbus_library(net SOURCES dial.cc sockets.cc DEPENDS kvbus_interruption kvbus_wire)

@@ -9,25 +9,12 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <poll.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
-#include <sys/un.h>
 
 namespace kvbus {
 namespace {
-
-constexpr int socket_flags = SOCK_NONBLOCK | SOCK_CLOEXEC;
-
-using Addresses = std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>;
-
-Addresses look_up(const std::string& host, std::uint16_t port = 0) {
-    const addrinfo hints{.ai_flags = AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
-    addrinfo* found = nullptr;
-    if (getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found) != 0) found = nullptr;
-    return {found, freeaddrinfo};
-}
 
 std::string host_text(const sockaddr* address, socklen_t size) {
     constexpr std::string_view mapped = "::ffff:";
@@ -35,19 +22,6 @@ std::string host_text(const sockaddr* address, socklen_t size) {
     if (getnameinfo(address, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0) return {};
     const std::string host = text.data();
     return host.starts_with(mapped) && host.find('.') != host.npos ? host.substr(mapped.size()) : host;
-}
-
-// Sets errno.
-bool connects(const Descriptor& socket, const addrinfo& address, Duration timeout) {
-    if (connect(socket.fd(), address.ai_addr, address.ai_addrlen) == 0) return true;
-    if (errno != EINPROGRESS) return false;
-    pollfd writable{socket.fd(), POLLOUT, 0};
-    int error = ETIMEDOUT;
-    socklen_t size = sizeof error;
-    if (poll(&writable, 1, static_cast<int>(to_milliseconds(timeout))) == 1)
-        getsockopt(socket.fd(), SOL_SOCKET, SO_ERROR, &error, &size);
-    errno = error;
-    return error == 0;
 }
 
 }  // namespace
@@ -65,28 +39,8 @@ Descriptor accept_from(int listener, int descriptors_kept) {
         return Descriptor();
     }
     // kvd overrides accept4() for libzmq (bus/interpose/README.md).
-    return Descriptor(static_cast<int>(syscall(SYS_accept4, listener, nullptr, nullptr, socket_flags)));
-}
-
-Result<Descriptor> connect_tcp(const wire::TcpUrl& url, Duration timeout) {
-    const Addresses addresses = look_up(url.host, url.port);
-    Error failure{Code::io, "its name does not resolve"};
-    for (const addrinfo* address = addresses.get(); address != nullptr; address = address->ai_next) {
-        Descriptor connected(socket(address->ai_family, SOCK_STREAM | socket_flags, 0));
-        if (connected && connects(connected, *address, timeout)) return connected;
-        failure = system_failure("connect");
-    }
-    return failure;
-}
-
-Result<Descriptor> connect_unix(const std::string& path) {
-    sockaddr_un address{.sun_family = AF_UNIX};
-    path.copy(address.sun_path, sizeof address.sun_path - 1);
-    Descriptor connected(socket(AF_UNIX, SOCK_STREAM | socket_flags, 0));
-    if (connected &&
-        connect(connected.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
-        return connected;
-    return system_failure("connect");
+    return Descriptor(
+        static_cast<int>(syscall(SYS_accept4, listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)));
 }
 
 void tune_for_peer(const Descriptor& socket, const LinkTimeouts& timeouts) {
@@ -117,7 +71,10 @@ std::uint16_t remote_port_of(int socket) {
 }
 
 std::vector<std::string> addresses_of(const std::string& host) {
-    const Addresses found = look_up(host);
+    const addrinfo hints{.ai_socktype = SOCK_STREAM};
+    addrinfo* first = nullptr;
+    if (getaddrinfo(host.c_str(), "0", &hints, &first) != 0) return {};
+    const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> found(first, freeaddrinfo);
     std::vector<std::string> addresses;
     for (const addrinfo* address = found.get(); address != nullptr; address = address->ai_next)
         addresses.push_back(host_text(address->ai_addr, address->ai_addrlen));

@@ -15,11 +15,6 @@ namespace kvbus {
 // Sets errno if there is no socket. A connection stays in the queue, with EMFILE, if it would take one of the
 // last `descriptors_kept` descriptors of the process. Below a limit of 1,024, fewer are kept in proportion.
 [[nodiscard]] Descriptor accept_from(int listener, int descriptors_kept);
-// The timeout applies to each address of the host. Errors: io.
-[[nodiscard]] Result<Descriptor> connect_tcp(const wire::TcpUrl& url,
-                                             Duration timeout = LinkTimeouts{}.connect);
-
-[[nodiscard]] Result<Descriptor> connect_unix(const std::string& path);
 
 // Sets TCP_NODELAY, and detects a dead host as quickly as kvd's own connections do.
 void tune_for_peer(const Descriptor& socket, const LinkTimeouts& timeouts = {});

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "net/dial.h"
 #include "net/sockets.h"
 
 namespace kvbus::launcher {
@@ -53,12 +54,13 @@ std::unique_ptr<PeerStream> Handshakes::connect(std::string_view socket, const w
 
 Result<std::unique_ptr<PeerStream>> Handshakes::connect_at(std::string_view socket, const EtcdUrl& url) {
     const std::string text = text_of(url), member = "the member at " + text.substr(text.find("//") + 2);
-    Result<Descriptor> connected =
-        url.socket_path.empty() ? connect_tcp(url.address, timeouts_.connect) : connect_unix(url.socket_path);
-    if (!connected) return Error{Code::io, member + " is unreachable: " + connected.error().message};
-    tune_for_peer(*connected, timeouts_);
-    auto peer =
-        std::make_unique<PeerStream>(std::move(*connected), url.has_tls ? tls_ : nullptr, url.address.host);
+    Result<Dialed> dialed =
+        url.socket_path.empty() ? dial(url.address, never, timeouts_.connect) : dial_unix(url.socket_path);
+    if (!dialed) return dialed.error();
+    if (!dialed->socket) return Error{Code::io, member + " is unreachable: " + dialed->failure};
+    tune_for_peer(dialed->socket, timeouts_);
+    auto peer = std::make_unique<PeerStream>(std::move(dialed->socket), url.has_tls ? tls_ : nullptr,
+                                             url.address.host);
     const Result<void> greeted = greet(*peer, socket);
     if (greeted) return peer;
     if (greeted.error().code == Code::unavailable) return greeted.error();

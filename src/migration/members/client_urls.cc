@@ -7,9 +7,9 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "grpc/dial.h"
 #include "migration/members/parallel.h"
 #include "migration/source.h"
+#include "net/dial.h"
 #include "process/interruption.h"
 
 namespace kvbus::migration {
@@ -66,7 +66,7 @@ Result<ClientUrls> ClientUrls::of(const Options& options, Target& target, std::u
 }
 
 Result<void> ClientUrls::check_port(const EtcdUrl& url) const {
-    Result<grpc::Dialed> dialed = grpc::dial(url.address, monotonic_now() + grpc::answer_timeout);
+    Result<Dialed> dialed = dial(url.address, monotonic_now() + grpc::answer_timeout);
     if (!dialed) return dialed.error();
     if (dialed->is_refused) return {};
     std::string problem = "this host does not reach it (" + dialed->failure + ")";
@@ -137,7 +137,7 @@ Result<void> ClientUrls::await_kvbus() const {
 
 Result<void> check_etcd_refuses(const Options& options) {
     return check_each(options.from, [](const EtcdUrl& url) -> Result<void> {
-        const Result<grpc::Dialed> dialed = grpc::dial(url.address, monotonic_now() + grpc::answer_timeout);
+        const Result<Dialed> dialed = dial(url.address, monotonic_now() + grpc::answer_timeout);
         if (!dialed) return dialed.error();
         if (dialed->is_refused) return {};
         return Error{Code::in_use,

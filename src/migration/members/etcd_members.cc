@@ -8,10 +8,10 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "grpc/dial.h"
 #include "migration/fence.h"
 #include "migration/members/parallel.h"
 #include "migration/target.h"
+#include "net/dial.h"
 #include "net/sockets.h"
 
 namespace kvbus::migration {
@@ -94,7 +94,7 @@ Result<void> EtcdMembers::find_peer_ports(Member& member) {
     for (const EtcdUrl& url : tcp_urls_in(member.listed.peerurls())) {
         for (const std::string& host : addresses_of(url.address.host)) {
             const wire::TcpUrl port{host, url.address.port, host.find(':') != host.npos};
-            const Result<grpc::Dialed> dialed = grpc::dial(port, monotonic_now() + grpc::answer_timeout);
+            const Result<Dialed> dialed = dial(port, monotonic_now() + grpc::answer_timeout);
             if (!dialed) return dialed.error();
             if (dialed->socket) member.peer_ports.push_back(port);
         }
@@ -202,7 +202,7 @@ Result<std::string> EtcdMembers::why_running(Member& member, Revision revision) 
     const Duration timeout =
         member.endpoints.empty() ? grpc::answer_timeout : member.endpoints.front().timeout;
     for (const wire::TcpUrl& port : member.peer_ports) {
-        const Result<grpc::Dialed> dialed = grpc::dial(port, monotonic_now() + timeout);
+        const Result<Dialed> dialed = dial(port, monotonic_now() + timeout);
         if (!dialed) return dialed.error();
         if (dialed->socket) return "listens at " + text_of(port);
         if (!dialed->is_refused && !member.is_assumed_stopped)
@@ -228,7 +228,7 @@ Result<std::string> EtcdMembers::running(Revision revision) {
 Result<void> EtcdMembers::check_not_restarted() const {
     for (const Member& member : members_) {
         for (const wire::TcpUrl& port : member.peer_ports) {
-            const Result<grpc::Dialed> dialed = grpc::dial(port, monotonic_now() + grpc::answer_timeout);
+            const Result<Dialed> dialed = dial(port, monotonic_now() + grpc::answer_timeout);
             if (!dialed) return dialed.error();
             if (dialed->socket)
                 return Error{Code::in_use,

@@ -4,7 +4,6 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "grpc/dial.h"
 
 namespace kvbus::migration {
 namespace {

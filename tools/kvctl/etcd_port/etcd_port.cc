@@ -14,8 +14,8 @@
 #include "base/clock.h"
 #include "base/secrets.h"
 #include "bolt/etcd/protobuf.h"
-#include "grpc/dial.h"
 #include "kvctl/text_forms.h"
+#include "net/dial.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -209,7 +209,7 @@ client::PipeDialer dialer_of(std::shared_ptr<EtcdPort> port, std::string token, 
 
 bool may_listen(const std::string& address, Duration timeout) {
     const Instant deadline = monotonic_now() + timeout;
-    const Result<grpc::Dialed> dialed = grpc::dial(wire::tcp_url_of("tcp://" + address).value(), deadline);
+    const Result<Dialed> dialed = dial(wire::tcp_url_of("tcp://" + address).value(), deadline);
     return dialed && (dialed->socket || monotonic_now() >= deadline);
 }
 

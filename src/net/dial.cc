@@ -1,4 +1,4 @@
-#include "grpc/dial.h"
+#include "net/dial.h"
 
 #include <algorithm>
 #include <memory>
@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "process/interruption.h"
 
-namespace kvbus::grpc {
+namespace kvbus {
 namespace {
 
 constexpr Duration wait_max = std::chrono::milliseconds{200};  // A signal may wake only another thread.
@@ -33,7 +33,7 @@ Result<int> connect_until(const Descriptor& socket, const addrinfo& address, Ins
 
 }  // namespace
 
-Result<Dialed> dial(const wire::TcpUrl& url, Instant deadline) {
+Result<Dialed> dial(const wire::TcpUrl& url, Instant deadline, Duration address_timeout) {
     const addrinfo hints{.ai_flags = AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
     addrinfo* found = nullptr;
     if (getaddrinfo(url.host.c_str(), std::to_string(url.port).c_str(), &hints, &found) != 0)
@@ -44,8 +44,9 @@ Result<Dialed> dial(const wire::TcpUrl& url, Instant deadline) {
     for (const addrinfo* address = found; address != nullptr; address = address->ai_next) {
         const Duration for_others =
             address->ai_next != nullptr ? (deadline - monotonic_now()) / 2 : Duration{};
+        const Instant until = std::min(deadline - for_others, monotonic_now() + address_timeout);
         Descriptor connected(socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-        const Result<int> error = connect_until(connected, *address, deadline - for_others);
+        const Result<int> error = connect_until(connected, *address, until);
         if (!error) return error.error();
         if (*error == 0) return Dialed{std::move(connected)};
         is_refused = is_refused || *error == ECONNREFUSED;
@@ -59,7 +60,6 @@ Result<Dialed> dial(const wire::TcpUrl& url, Instant deadline) {
 Dialed dial_unix(const std::string& path) {
     sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
     const std::size_t size = path.copy(address.sun_path, sizeof address.sun_path - 1);
-    if (path.starts_with('@')) address.sun_path[0] = '\0';  // Go's form of an abstract name
     Descriptor connected(socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     if (connected && connect(connected.fd(), reinterpret_cast<const sockaddr*>(&address),
                              static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + size)) == 0)
@@ -77,4 +77,4 @@ Result<bool> poll_socket(const Descriptor& socket, short events, Instant deadlin
     return ready.revents != 0;
 }
 
-}  // namespace kvbus::grpc
+}  // namespace kvbus
