@@ -4,7 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include <pthread.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -24,19 +23,24 @@ constexpr Duration trim_interval = std::chrono::seconds{1};
 }  // namespace
 
 SnapshotThread::SnapshotThread(SnapshotStore files, const machine::Limits& limits, Reports reports)
-    : files_(std::move(files)), limits_(limits), reports_(std::move(reports)) {
-    thread_ = std::thread([this] { run(); });
-    pthread_setname_np(thread_.native_handle(), "snapshots");
+    : files_(std::move(files)),
+      limits_(limits),
+      reports_(std::move(reports)),
+      jobs_("snapshots", {.timeout = [] { return trim_interval; }, .job = [this] { trim_spare(); }}) {
+    jobs_.post([this] {
+        setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), niceness);  // On Linux a thread has its own.
+        trim_spare();
+    });
 }
 
 void SnapshotThread::finish() {
-    if (!thread_.joinable()) return;
     {
         const std::lock_guard lock(mutex_);
-        closing_ = true;
+        if (std::exchange(closing_, true)) return;
     }
-    work_arrived_.notify_one();
-    thread_.join();
+    rest_ended_.notify_one();
+    jobs_.finish();
+    if (!has_failed_) files_.trim_spare(monotonic_now(), /*may_stay=*/false);  // no later process can use it
 }
 
 void SnapshotThread::store(wire::SnapshotChunk chunk) {
@@ -79,7 +83,7 @@ void SnapshotThread::verify(wire::SnapshotManifest manifest) {
 }
 
 void SnapshotThread::hurry() {
-    if (!hurries_.exchange(true, std::memory_order_relaxed)) work_arrived_.notify_one();
+    if (!hurries_.exchange(true, std::memory_order_relaxed)) rest_ended_.notify_one();
 }
 
 void SnapshotThread::remove(std::uint64_t snapshot) {
@@ -110,34 +114,23 @@ void SnapshotThread::dispose(machine::Machine machine) {
 }
 
 void SnapshotThread::add(Work work) {
-    {
-        const std::lock_guard lock(mutex_);
-        queue_.push_back(std::move(work));
-    }
-    work_arrived_.notify_one();
+    jobs_.post([this, work = std::move(work)] {
+        if (has_failed_) return;
+        const Result<void> done = work();
+        has_failed_ = !done.ok();
+        if (has_failed_) reports_.failed(done.error());
+        trim_spare();
+    });
 }
 
-void SnapshotThread::run() {
-    // On Linux a thread has its own.
-    setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), niceness);
-    for (;;) {
-        files_.trim_spare(monotonic_now(), reports_.keeps_spares());
-        std::unique_lock lock(mutex_);
-        if (!work_arrived_.wait_for(lock, trim_interval, [this] { return closing_ || !queue_.empty(); }))
-            continue;
-        if (queue_.empty()) break;
-        const Work work = std::move(queue_.front());
-        queue_.pop_front();
-        lock.unlock();
-        if (auto done = work(); !done.ok()) return reports_.failed(done.error());
-    }
-    files_.trim_spare(monotonic_now(), /*may_stay=*/false);  // no later process can use it
+void SnapshotThread::trim_spare() {
+    if (!has_failed_) files_.trim_spare(monotonic_now(), reports_.keeps_spares());
 }
 
 void SnapshotThread::rest() {
     std::unique_lock lock(mutex_);
-    work_arrived_.wait_for(lock, std::min(monotonic_now() - busy_since_, rest_max),
-                           [this] { return closing_ || hurries_.load(std::memory_order_relaxed); });
+    rest_ended_.wait_for(lock, std::min(monotonic_now() - busy_since_, rest_max),
+                         [this] { return closing_ || hurries_.load(std::memory_order_relaxed); });
     busy_since_ = monotonic_now();
 }
 

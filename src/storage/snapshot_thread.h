@@ -8,15 +8,14 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <mutex>
 #include <set>
-#include <thread>
 
 #include <kvbus/error.h>
 
+#include "base/queues/job_thread.h"
 #include "base/time.h"
 #include "compression/zstd.h"
 #include "machine/machine.h"
@@ -64,7 +63,7 @@ class SnapshotThread {
   private:
     using Work = std::function<Result<void>()>;
     void add(Work work);
-    void run();
+    void trim_spare();
     void rest();  // as long as the thread was busy, so that the log has the disk for half of the time
     Result<void> store_now(const wire::SnapshotChunk& chunk, std::uint64_t plain_bytes);
     [[nodiscard]] bool is_to_be_removed(std::uint64_t snapshot);
@@ -74,22 +73,22 @@ class SnapshotThread {
     Result<void> load_now(const wire::SnapshotManifest& manifest, bool builds);
     Result<void> read_now(const wire::ChunkName& chunk);
 
-    SnapshotStore files_;  // these six are the thread's
+    SnapshotStore files_;  // these seven are the thread's
     std::map<std::uint64_t, Error> lost_;
     machine::Limits limits_;
     Reports reports_;
     Instant busy_since_;
     Compressor compressor_;
+    bool has_failed_ = false;
 
     std::atomic<std::uint64_t> bytes_waiting_ = 0;
     std::atomic<std::uint64_t> bytes_stored_ = 0;
     std::atomic<bool> hurries_ = false;
     std::mutex mutex_;
-    std::condition_variable work_arrived_;
-    std::deque<Work> queue_;
+    std::condition_variable rest_ended_;
     std::multiset<std::uint64_t> to_remove_;  // The queue has a removal for each.
     bool closing_ = false;
-    std::thread thread_;
+    JobThread jobs_;
 };
 
 }  // namespace kvbus::storage

@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
+#include "base/queues/job_thread.h"
 #include "launcher/directory/database_export.h"
-#include "launcher/exports/job_thread.h"
 #include "node/node.h"
 
 namespace kvbus::launcher {
@@ -58,7 +58,7 @@ class Exporter {
     std::atomic<double> disk_rate_ = 0;  // Best measurement in bytes a second, or 0.
     std::atomic<std::uint64_t> free_bytes_ = UINT64_MAX;
     std::atomic<bool> is_stopping_ = false;
-    JobThread jobs_;
+    JobThread jobs_{"export"};
 };
 
 }  // namespace kvbus::launcher

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include <fmt/format.h>
-#include <pthread.h>
 
 #include "base/clock.h"
 #include "base/overloaded.h"
@@ -32,17 +31,23 @@ HistoryFigures figures_of(const HistoryFiles& history) {
 }  // namespace
 
 HistoryThread::HistoryThread(HistoryFiles files, const HistoryBounds& bounds)
-    : files_(std::move(files)), bounds_(bounds), figures_(figures_of(files_)), thread_([this] { run(); }) {
-    pthread_setname_np(thread_.native_handle(), "history");
+    : files_(std::move(files)),
+      bounds_(bounds),
+      figures_(figures_of(files_)),
+      jobs_("history", {.timeout = [this] { return idle_timeout(); },
+                        .job =
+                            [this] {
+                                report(trim());
+                                after_job();
+                            }}) {
+    jobs_.post([] {});  // This starts the thread, which trims the files even if no block comes.
 }
 
+// An erasure goes on at the next start.
 HistoryThread::~HistoryThread() {
-    {
-        const std::lock_guard lock(mutex_);
-        is_closing_ = true;
-    }
-    has_job_.notify_one();
-    thread_.join();
+    jobs_.finish();
+    exchange_.cancel();
+    report(files_.close());
 }
 
 std::chrono::milliseconds HistoryThread::time_of_day() const {
@@ -51,19 +56,28 @@ std::chrono::milliseconds HistoryThread::time_of_day() const {
 
 void HistoryThread::append(wire::HistoryBlock block) {
     ++queued_blocks_;
-    push(std::move(block));
+    post([this, block = std::move(block)]() mutable {
+        report(store(std::move(block)));
+        --queued_blocks_;
+        report(trim());
+    });
 }
 
 void HistoryThread::ask(node::HistoryQuery query) {
-    push(std::move(query));
+    post([this, query = std::move(query)] {
+        node::HistoryAnswer result = answer(query);
+        publish_figures();  // The status in the reply to an erasure has them.
+        const std::lock_guard lock(mutex_);
+        answers_.push_back(std::move(result));
+        answered_.wake();
+    });
 }
 
-void HistoryThread::push(Job job) {
-    {
-        const std::lock_guard lock(mutex_);
-        jobs_.push_back(std::move(job));
-    }
-    has_job_.notify_one();
+void HistoryThread::erase(const machine::Erasures& erasures) {
+    post([this, erasures] {
+        exchange_.cancel();
+        eraser_.begin(erasures);
+    });
 }
 
 std::vector<node::HistoryAnswer> HistoryThread::take_answers() {
@@ -80,7 +94,7 @@ void HistoryThread::leave_free(std::uint64_t bytes, bool is_urgent) {
     disk_free_min_.store(bytes, std::memory_order_relaxed);
     if (!is_urgent || bytes_ == 0 || monotonic_now() < next_urgent_trim_) return;
     next_urgent_trim_ = monotonic_now() + urgent_trim_interval;
-    push(Trim{});
+    post([this] { report(trim()); });
 }
 
 HistoryFigures HistoryThread::figures() const {
@@ -88,46 +102,20 @@ HistoryFigures HistoryThread::figures() const {
     return figures_;
 }
 
-void HistoryThread::run() {
-    while (std::optional<Job> job = take_job()) {
-        carry_out(*job);
-        if (eraser_.is_busy() && monotonic_now() >= next_erasure_step_) continue_erasure();
-        publish_figures();
-    }
-    exchange_.cancel();
-    report(files_.close());
+void HistoryThread::post(JobThread::Job job) {
+    jobs_.post([this, job = std::move(job)] {
+        job();
+        after_job();
+    });
 }
 
-// Returns nothing when the thread is to end. An erasure goes on at the next start.
-std::optional<HistoryThread::Job> HistoryThread::take_job() {
-    const Duration wait = eraser_.is_busy() ? next_erasure_step_ - monotonic_now() : history_trim_interval;
-    std::unique_lock lock(mutex_);
-    has_job_.wait_for(lock, wait, [this] { return is_closing_ || !jobs_.empty(); });
-    if (jobs_.empty()) return is_closing_ ? std::nullopt : std::optional<Job>(Trim{});
-    Job job = std::move(jobs_.front());
-    jobs_.pop_front();
-    return job;
+Duration HistoryThread::idle_timeout() const {
+    return eraser_.is_busy() ? next_erasure_step_ - monotonic_now() : history_trim_interval;
 }
 
-void HistoryThread::carry_out(Job& job) {
-    const Overloaded carry_out{[&](Trim) { report(trim()); },
-                               [&](wire::HistoryBlock& block) {
-                                   report(store(std::move(block)));
-                                   --queued_blocks_;
-                                   report(trim());
-                               },
-                               [&](const node::HistoryQuery& query) {
-                                   node::HistoryAnswer result = answer(query);
-                                   publish_figures();  // The status in the reply to an erasure has them.
-                                   const std::lock_guard lock(mutex_);
-                                   answers_.push_back(std::move(result));
-                                   answered_.wake();
-                               },
-                               [&](machine::Erasures& erasures) {
-                                   exchange_.cancel();
-                                   eraser_.begin(std::move(erasures));
-                               }};
-    std::visit(carry_out, job);
+void HistoryThread::after_job() {
+    if (eraser_.is_busy() && monotonic_now() >= next_erasure_step_) continue_erasure();
+    publish_figures();
 }
 
 // Each step is followed by a pause of its length, which leaves half of the disk and of a core to the log.

@@ -5,11 +5,9 @@
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
-#include <deque>
 #include <mutex>
-#include <thread>
 
+#include "base/queues/job_thread.h"
 #include "base/wake.h"
 #include "node/history/history_store.h"
 #include "storage/history/age_guard.h"
@@ -39,7 +37,7 @@ class HistoryThread final : public node::HistoryStore {
     void append(wire::HistoryBlock block) override;
     void ask(node::HistoryQuery query) override;
     [[nodiscard]] std::vector<node::HistoryAnswer> take_answers() override;
-    void erase(const machine::Erasures& erasures) override { push(erasures); }
+    void erase(const machine::Erasures& erasures) override;
     [[nodiscard]] std::uint64_t files_to_erase(std::uint64_t erasures) const override;
     [[nodiscard]] std::uint64_t losses() const override { return losses_; }
     [[nodiscard]] std::uint64_t bytes() const override { return bytes_; }
@@ -50,13 +48,10 @@ class HistoryThread final : public node::HistoryStore {
 
   private:
     static constexpr int queued_blocks_max = 2;
-    struct Trim {};
-    using Job = std::variant<Trim, wire::HistoryBlock, node::HistoryQuery, machine::Erasures>;
 
-    void push(Job job);
-    void run();
-    [[nodiscard]] std::optional<Job> take_job();
-    void carry_out(Job& job);
+    void post(JobThread::Job job);
+    [[nodiscard]] Duration idle_timeout() const;
+    void after_job();
     void continue_erasure();
     void publish_figures();
     [[nodiscard]] HistoryBounds bounds() const;
@@ -89,13 +84,10 @@ class HistoryThread final : public node::HistoryStore {
     Wake answered_;
     Instant next_urgent_trim_{};  // Only the loop thread uses it.
 
-    mutable std::mutex mutex_;  // Guards all that follows.
-    std::condition_variable has_job_;
-    std::deque<Job> jobs_;
+    mutable std::mutex mutex_;  // Guards the next two.
     std::vector<node::HistoryAnswer> answers_;
     HistoryFigures figures_;
-    bool is_closing_ = false;
-    std::thread thread_;
+    JobThread jobs_;
 };
 
 }  // namespace kvbus::storage
