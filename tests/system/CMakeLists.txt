@@ -17,7 +17,7 @@ endif()
 add_executable(crash_test
   crash/audit.cc crash/hot_keys.cc crash/load.cc crash/main.cc crash/rounds.cc crash/unique_keys.cc)
 target_link_libraries(crash_test PRIVATE system_harness CLI11::CLI11)
-add_executable(failover_test failover/main.cc failover/stream.cc)
+add_executable(failover_test failover/main.cc)
 target_link_libraries(failover_test PRIVATE system_harness CLI11::CLI11)
 add_executable(watch_test
   watch/company.cc watch/fleet.cc watch/main.cc watch/reference.cc watch/stream.cc watch/writers.cc)
@@ -28,9 +28,9 @@ add_executable(overwrite_test longevity/figures.cc longevity/overwrites.cc longe
 target_link_libraries(overwrite_test PRIVATE system_harness CLI11::CLI11)
 add_executable(restart_bench longevity/figures.cc longevity/restart.cc longevity/writes.cc)
 target_link_libraries(restart_bench PRIVATE system_harness CLI11::CLI11)
-add_executable(members_test members/main.cc members/machines.cc members/watched_writes.cc)
+add_executable(members_test members/main.cc members/machines.cc)
 target_link_libraries(members_test PRIVATE system_harness CLI11::CLI11)
-add_executable(join_bench longevity/figures.cc longevity/writes.cc members/join.cc members/slow_line.cc members/watched_writes.cc)
+add_executable(join_bench longevity/figures.cc longevity/writes.cc members/join.cc members/slow_line.cc)
 target_link_libraries(join_bench PRIVATE system_harness CLI11::CLI11)
 # The library that its nodes load remembers what they made durable; so a cut can take the rest away.
 add_library(powercut_remember MODULE powercut/remember.cc)
@@ -111,7 +111,7 @@ target_compile_definitions(environment_faults_test
           KVBUS_TEST_PRELOADS="${CMAKE_CURRENT_BINARY_DIR}")
 
 add_executable(endurance_test
-  endurance/crowd.cc endurance/load.cc endurance/main.cc endurance/trouble.cc longevity/figures.cc environment_faults/preload.cc
+  endurance/crowd.cc endurance/main.cc endurance/trouble.cc longevity/figures.cc environment_faults/preload.cc
   ../bus/support/raw_connection.cc ${PROJECT_SOURCE_DIR}/src/process/open_files.cc)
 target_link_libraries(endurance_test PRIVATE system_harness CLI11::CLI11)
 target_compile_definitions(endurance_test PRIVATE KVBUS_TEST_PRELOADS="${CMAKE_CURRENT_BINARY_DIR}")
@@ -120,7 +120,7 @@ add_test(NAME endurance_test COMMAND endurance_test --seconds 4 --interval-us 50
 set_tests_properties(endurance_test PROPERTIES LABELS system TIMEOUT 300)
 
 # Two releases side by side. The older one is built from the repository's own history.
-add_executable(releases_test endurance/load.cc releases/main.cc ../bus/support/client_socket.cc
+add_executable(releases_test releases/main.cc ../bus/support/client_socket.cc
                ../bus/support/raw_connection.cc)
 add_dependencies(releases_test kvbus)
 target_link_libraries(releases_test PRIVATE system_harness CLI11::CLI11)

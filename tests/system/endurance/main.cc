@@ -8,9 +8,9 @@
 #include <CLI/CLI.hpp>
 
 #include "base/clock.h"
-#include "system/endurance/load.h"
 #include "system/endurance/trouble.h"
 #include "system/harness/program.h"
+#include "system/harness/steady_writes.h"
 #include "system/harness/table.h"
 #include "system/longevity/figures.h"
 
@@ -64,11 +64,13 @@ bool endure(const Kind& kind, const Options& options, const harness::TestDir& di
     harness::Cluster cluster(own, cluster_options);
     trouble->prepare(cluster);
     cluster.start_all();
-    Load load(cluster.endpoints(), std::chrono::microseconds{options.interval_us});
+    harness::SteadyWrites load(
+        cluster.endpoints(),
+        {.interval = std::chrono::microseconds{options.interval_us}, .keys = 1000, .value_bytes = 256});
     load.go_on_for(std::min<Duration>(20s, std::chrono::seconds{options.seconds} / 2));
     trouble->begin(cluster);
     const std::uint64_t before = memory_of(cluster);
-    load.reset_tally();
+    load.take();
 
     std::uint64_t most = 0;
     const Instant end = monotonic_now() + std::chrono::seconds{options.seconds};
@@ -77,12 +79,13 @@ bool endure(const Kind& kind, const Options& options, const harness::TestDir& di
         load.go_on_for(100ms);
         most = std::max(most, memory_of(cluster));
     }
-    const Tally tally = load.finish();  // before the trouble ends, which would release blocked writes
+    load.stop();  // before the trouble ends, which would release blocked writes
+    const harness::WriteTally tally = load.take();
     trouble->end(cluster);
     for (int node = 0; node < cluster.size(); ++node)
         cluster.must_run(node);
     cluster.wait_for_agreement();
-    const std::uint64_t lost = load.lost(cluster.endpoints());
+    const std::uint64_t lost = load.lost({.endpoints = cluster.endpoints()});
 
     const std::uint64_t growth = (most - std::min(before, most)) >> 20;
     const bool good = tally.acknowledged > 0 && to_milliseconds(tally.longest) <= options.wait_max_ms &&

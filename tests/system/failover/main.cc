@@ -9,9 +9,9 @@
 #include <CLI/CLI.hpp>
 
 #include "base/clock.h"
-#include "system/failover/stream.h"
 #include "system/harness/cluster.h"
 #include "system/harness/program.h"
+#include "system/harness/steady_writes.h"
 #include "system/harness/table.h"
 
 namespace {
@@ -44,15 +44,15 @@ struct Trial {
     Duration write{};  // from the kill to the return of the first write asked for after it
 };
 
-Trial measure(harness::Cluster& cluster, failover::Stream& stream) {
+Trial measure(harness::Cluster& cluster, harness::SteadyWrites& stream) {
     const auto leader = cluster.wait_for_leader();
     Trial trial{.killed = leader.node};
-    stream.measure(monotonic_now(), leader.term);
+    const Instant since = monotonic_now();
     cluster.kill(trial.killed);
     harness::wait_for("a write after the kill", harness::patience, [&]() -> std::string {
-        return stream.first_acknowledged() ? "" : "none is acknowledged";
+        return stream.first_acknowledged(since, leader.term) ? "" : "none is acknowledged";
     });
-    trial.write = *stream.first_acknowledged();
+    trial.write = *stream.first_acknowledged(since, leader.term);
     trial.next = cluster.wait_for_leader().node;
     cluster.start(trial.killed);
     cluster.wait_until_connected(trial.killed);
@@ -70,7 +70,8 @@ bool run(const Options& options, const harness::TestDir& dir) {
     harness::Cluster cluster(dir);
     cluster.start_all();
     if (options.no_election_timeout) cluster.disable_election_timeout();
-    failover::Stream stream(cluster.endpoints(), std::chrono::milliseconds{options.interval_ms});
+    harness::SteadyWrites stream(cluster.endpoints(),
+                                 {.interval = std::chrono::milliseconds{options.interval_ms}, .keys = 1});
     std::vector<Duration> times;
     std::printf("trial  killed  next     kill to next write\n");
     for (int i = 1; i <= options.trials; ++i) {
@@ -81,7 +82,8 @@ bool run(const Options& options, const harness::TestDir& dir) {
                     harness::milliseconds_text(trial.write).c_str());
         std::fflush(stdout);
     }
-    const auto counts = stream.stop();
+    stream.stop();
+    const harness::WriteTally counts = stream.take();
     const auto [least, most] = std::ranges::minmax(times);
     harness::print_rows({{"median", harness::milliseconds_text(harness::median(times))},
                          {"least", harness::milliseconds_text(least)},

@@ -10,11 +10,11 @@
 #include "base/clock.h"
 #include "system/harness/cluster.h"
 #include "system/harness/program.h"
+#include "system/harness/steady_writes.h"
 #include "system/harness/table.h"
 #include "system/longevity/figures.h"
 #include "system/longevity/writes.h"
 #include "system/members/slow_line.h"
-#include "system/members/watched_writes.h"
 
 namespace {
 
@@ -123,11 +123,11 @@ bool run(const Options& options, const harness::TestDir& dir) {
                 options.value_bytes, static_cast<double>(loading.count()) / 1e9);
     cluster.wait_for_agreement();
 
-    members::WatchedWrites writes(cluster.endpoints(), std::chrono::microseconds{options.interval_us}, 64);
+    harness::SteadyWrites writes(cluster.endpoints(), {std::chrono::microseconds{options.interval_us}});
     pass(options.seconds);  // what the load left to do is done by then
     (void)writes.take();
     pass(options.seconds);
-    const members::Stretch before = writes.take();
+    const harness::WriteTally before = writes.take();
     const std::uint64_t term = cluster.wait_for_leader().term;
 
     Reader reader(cluster.client_url(newcomer), options.keys);
@@ -136,12 +136,13 @@ bool run(const Options& options, const harness::TestDir& dir) {
     if (options.kill) disturb(cluster, reader);
     cluster.wait_until_voting(newcomer, [&] { reader.look(); });
     const Duration joined = monotonic_now() - begun;
-    const members::Stretch during = writes.take();
+    const harness::WriteTally during = writes.take();
     writes.stop();
     const std::uint64_t elections = cluster.wait_for_leader().term - term;
     cluster.wait_until_caught_up(newcomer);
     reader.look();
-    const std::uint64_t lost = writes.lost_at(cluster.client_url(newcomer));
+    const std::uint64_t lost =
+        writes.lost({.endpoints = {cluster.client_url(newcomer)}, .stay_on_endpoints = true});
 
     const auto status = cluster.status(newcomer);
     const double factor = static_cast<double>(during.p99.count()) / static_cast<double>(before.p99.count());

@@ -9,9 +9,9 @@
 
 #include "system/harness/cluster.h"
 #include "system/harness/program.h"
+#include "system/harness/steady_writes.h"
 #include "system/harness/table.h"
 #include "system/members/machines.h"
-#include "system/members/watched_writes.h"
 
 namespace {
 
@@ -42,7 +42,8 @@ class Changes {
     Changes(const Options& options, const harness::TestDir& dir)
         : options_(options), cluster_(dir, {.nodes = founders, .joiners = joiners}) {
         cluster_.start_all();
-        writes_.emplace(cluster_.endpoints(), std::chrono::microseconds{options.interval_us}, 64);
+        writes_.emplace(cluster_.endpoints(),
+                        harness::WriteLoad{std::chrono::microseconds{options.interval_us}});
     }
 
     bool run() {
@@ -70,7 +71,7 @@ class Changes {
     void stage(const std::string& what, const std::function<void()>& change) {
         (void)writes_->take();
         change();
-        const members::Stretch stretch = writes_->take();
+        const harness::WriteTally stretch = writes_->take();
         longest_ = std::max(longest_, stretch.pause_max);
         others_ += stretch.others;
         std::printf("%-24s %10s %8llu %8llu %14s %12s\n", what.c_str(),
@@ -117,7 +118,7 @@ class Changes {
         std::uint64_t lost = 0, asked = 0;
         for (int node = 0; node < cluster_.size(); ++node) {
             if (!cluster_.runs(node)) continue;
-            lost += writes_->lost_at(cluster_.client_url(node));
+            lost += writes_->lost({.endpoints = {cluster_.client_url(node)}, .stay_on_endpoints = true});
             ++asked;
         }
         harness::print_rows({{"longest pause", harness::milliseconds_text(longest_)},
@@ -135,7 +136,7 @@ class Changes {
 
     const Options& options_;
     harness::Cluster cluster_;
-    std::optional<members::WatchedWrites> writes_;
+    std::optional<harness::SteadyWrites> writes_;
     Duration longest_{};
     std::uint64_t others_ = 0;
 };

@@ -12,9 +12,9 @@
 #include "bus/support/raw_connection.h"
 #include "machine/level.h"
 #include "speed.h"
-#include "system/endurance/load.h"
 #include "system/harness/cluster.h"
 #include "system/harness/program.h"
+#include "system/harness/steady_writes.h"
 #include "system/harness/table.h"
 #include "wire/client_frames.h"
 
@@ -69,7 +69,7 @@ class Upgrade {
         (void)ask(older_kvctl_, {"snapshot", "save", backup});
         run_clients();
 
-        endurance::Load load(cluster_.endpoints(), 1ms);
+        harness::SteadyWrites load(cluster_.endpoints(), {.interval = 1ms, .keys = 1000, .value_bytes = 256});
         load.go_on_for(1500ms);  // an older release that has levels raises its own meanwhile
         older_level_ = std::max(machine::level_first, machine::Level{level(0)});
         change(load, 0, harness::kvd_path());
@@ -88,8 +88,9 @@ class Upgrade {
             throw harness::Failure("a write that all nodes read by now: " + refusal.message);
         load.go_on_for(500ms);
         run_clients();
-        const endurance::Tally tally = load.finish();
-        const std::uint64_t lost = load.lost(cluster_.endpoints());
+        load.stop();
+        const harness::WriteTally tally = load.take();
+        const std::uint64_t lost = load.lost({.endpoints = cluster_.endpoints()});
         expect_segments(true);
         refuse_the_way_back();
         take_no_older_newcomer();
@@ -117,7 +118,7 @@ class Upgrade {
         cluster_.stop(node);
         cluster_.set_program(node, program);
     }
-    void change(endurance::Load& load, int node, const std::string& program) {
+    void change(harness::SteadyWrites& load, int node, const std::string& program) {
         stop_for(node, program);
         cluster_.start(node);
         cluster_.wait_until_caught_up(node);
