@@ -103,25 +103,25 @@ TEST_F(HttpServerTest, HealthChecksOfAllKindsAreAnswered) {
 // An answer before the end of the body would close the connection under a client that still sends.
 TEST_F(HttpServerTest, AnswersOnceABodyHasCome) {
     open();
-    const HttpConnection sender(port());
+    const RawConnection sender(port());
     EXPECT_TRUE(sender.send("POST /health HTTP/1.1\r\nContent-Length: 60000\r\n\r\n"));
     const std::string part(100, 'x');
     int parts = 0;
     while (parts < 600 && sender.send(part))
         ++parts;
     EXPECT_EQ(parts, 600);
-    EXPECT_THAT(sender.receive(), testing::AllOf(StartsWith("HTTP/1.1 405 "), testing::EndsWith("}\n")));
+    EXPECT_THAT(sender.receive_all(), testing::AllOf(StartsWith("HTTP/1.1 405 "), testing::EndsWith("}\n")));
 }
 
 TEST_F(HttpServerTest, AChunkedRequestMayComeByteByByte) {
     open();
     for (const std::string chunks : {"0\r\n\r\n", "2\r\nab\r\n0\r\n\r\n"}) {
-        const HttpConnection sender(port());
+        const RawConnection sender(port());
         for (const char byte : "POST /health HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks) {
             ASSERT_TRUE(sender.send({&byte, 1}));
             ASSERT_THAT(ask(port()), HasSubstr(healthy));  // Meanwhile the server reads the byte.
         }
-        EXPECT_THAT(sender.receive(), StartsWith("HTTP/1.1 405 "));
+        EXPECT_THAT(sender.receive_all(), StartsWith("HTTP/1.1 405 "));
     }
 }
 
@@ -130,7 +130,7 @@ TEST_F(HttpServerTest, WhateverHasNoEndIsCutOff) {
     for (const std::string beginning :
          {"GET /", half_a_request, "POST /health HTTP/1.1\r\nContent-Length: 1000000000000\r\n\r\n",
           "POST /health HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nffffffff\r\n"}) {
-        const HttpConnection endless(port());
+        const RawConnection endless(port());
         ASSERT_TRUE(endless.send(beginning));
         const std::string more(1 << 20, 'x');
         int sent_mb = 0;
@@ -138,7 +138,7 @@ TEST_F(HttpServerTest, WhateverHasNoEndIsCutOff) {
             ++sent_mb;
         EXPECT_LT(sent_mb, 100) << beginning;
     }
-    const HttpConnection lines(port());
+    const RawConnection lines(port());
     ASSERT_TRUE(lines.send("GET /health HTTP/1.1\r\n"));
     int sent = 0;
     while (sent < 1'000'000 && lines.send("X-Another: line\r\n"))
@@ -150,7 +150,7 @@ TEST_F(HttpServerTest, WhateverHasNoEndIsCutOff) {
 // With an hour for each connection only the limit on their number can make room.
 TEST_F(HttpServerTest, NewcomersAreServedHoweverManyWait) {
     open({.connection_time = hours{1}});
-    std::vector<HttpConnection> others;
+    std::vector<RawConnection> others;
     for (int i = 0; i < 300; ++i) {
         others.emplace_back(port());
         const char* const says[] = {"", "G", half_a_request};
@@ -164,8 +164,8 @@ TEST_F(HttpServerTest, NewcomersAreServedHoweverManyWait) {
 
 TEST_F(HttpServerTest, NobodyStaysLongerByBeingBusy) {
     open({.connection_time = milliseconds{300}});
-    const HttpConnection silent(port());
-    const HttpConnection busy(port());
+    const RawConnection silent(port());
+    const RawConnection busy(port());
     ASSERT_TRUE(busy.send(half_a_request));
     int bytes = 0;
     while (bytes < 2000 && !busy.is_closed_within(milliseconds{10}) && busy.send("x"))
@@ -176,7 +176,7 @@ TEST_F(HttpServerTest, NobodyStaysLongerByBeingBusy) {
 
 TEST_F(HttpServerTest, EndsAtOnceWhateverIsOpen) {
     open({.connection_time = hours{1}});
-    std::vector<HttpConnection> others;
+    std::vector<RawConnection> others;
     for (int i = 0; i < 50; ++i) {
         others.emplace_back(port());
         EXPECT_TRUE(others.back().send(half_a_request));
@@ -192,7 +192,7 @@ TEST_F(HttpServerTest, EndsAtOnceWhateverIsOpen) {
 TEST_F(HttpServerTest, WhoLeavesBeforeTheAnswerHarmsNobody) {
     open();
     for (int i = 0; i < 200; ++i) {
-        const HttpConnection hasty(port());
+        const RawConnection hasty(port());
         EXPECT_TRUE(hasty.send("GET /health HTTP/1.1\r\n\r\n"));
     }
     EXPECT_THAT(ask(port()), HasSubstr(healthy));
@@ -230,7 +230,7 @@ class OneDescriptor {
 TEST_F(HttpServerTest, WithoutAFileDescriptorLeftTheOldestMakesRoom) {
     open({.connection_time = hours{1}});
     const auto before = open_descriptors();
-    const HttpConnection idle(port());
+    const RawConnection idle(port());
     ASSERT_TRUE(bus::test::await([&] { return open_descriptors() == before + 2; })) << "both ends of it";
     {
         const OneDescriptor for_the_client;

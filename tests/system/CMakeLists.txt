@@ -6,7 +6,7 @@ find_package(CLI11 REQUIRED)
 add_library(system_harness STATIC
   harness/cluster.cc harness/log_reader.cc harness/outcome.cc harness/ports.cc harness/process.cc harness/program.cc harness/small_disk.cc harness/steady_writes.cc harness/table.cc
   harness/test_dir.cc harness/wait.cc)
-target_link_libraries(system_harness PUBLIC kvbus_client kvbus_base linearizability)
+target_link_libraries(system_harness PUBLIC kvbus_client kvbus_base linearizability raw_connection)
 target_include_directories(system_harness PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 target_compile_definitions(system_harness
   PRIVATE KVBUS_TEST_KVD="$<TARGET_FILE:kvd>" KVBUS_TEST_KVCTL="$<TARGET_FILE:kvctl>")
@@ -98,8 +98,8 @@ kvbus_python_test(python_fixture system-core -m unittest harness.cluster_test)
 file(GLOB environment_faults_tests CONFIGURE_DEPENDS environment_faults/*_test.cc)
 file(GLOB preload_sources CONFIGURE_DEPENDS environment_faults/preload/*.cc)
 kvbus_test(environment_faults_test
-  SOURCES system_test.cc environment_faults/preload.cc ${environment_faults_tests} endurance/crowd.cc longevity/figures.cc ../bus/support/raw_connection.cc
-  LINKS system_harness http_connection)
+  SOURCES system_test.cc environment_faults/preload.cc ${environment_faults_tests} longevity/figures.cc
+  LINKS system_harness)
 foreach(source ${preload_sources})
   get_filename_component(name ${source} NAME_WE)
   add_library(preload_${name} MODULE ${source})
@@ -112,7 +112,7 @@ target_compile_definitions(environment_faults_test
 
 add_executable(endurance_test
   endurance/crowd.cc endurance/main.cc endurance/trouble.cc longevity/figures.cc environment_faults/preload.cc
-  ../bus/support/raw_connection.cc ${PROJECT_SOURCE_DIR}/src/process/open_files.cc)
+  ${PROJECT_SOURCE_DIR}/src/process/open_files.cc)
 target_link_libraries(endurance_test PRIVATE system_harness CLI11::CLI11)
 target_compile_definitions(endurance_test PRIVATE KVBUS_TEST_PRELOADS="${CMAKE_CURRENT_BINARY_DIR}")
 add_dependencies(endurance_test preload_names)
@@ -120,8 +120,7 @@ add_test(NAME endurance_test COMMAND endurance_test --seconds 4 --interval-us 50
 set_tests_properties(endurance_test PROPERTIES LABELS system TIMEOUT 300)
 
 # Two releases side by side. The older one is built from the repository's own history.
-add_executable(releases_test releases/main.cc ../bus/support/client_socket.cc
-               ../bus/support/raw_connection.cc)
+add_executable(releases_test releases/main.cc ../bus/support/client_socket.cc)
 add_dependencies(releases_test kvbus)
 target_link_libraries(releases_test PRIVATE system_harness CLI11::CLI11)
 set(scripts ${CMAKE_CURRENT_SOURCE_DIR}/releases)

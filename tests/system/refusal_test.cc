@@ -1,10 +1,7 @@
 // Data directories and ports that are not this node's to have.
 #include <filesystem>
 
-#include <netinet/in.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
+#include "bus/support/raw_connection.h"
 #include "system/system_test.h"
 
 namespace kvbus {
@@ -85,36 +82,15 @@ TEST_F(RefusalTest, DataDirCannotBeWritten) {
     EXPECT_TRUE(refuses(run_other({"--data-dir", dir}), exit_error, {dir, "--data-dir"}));
 }
 
-class Listener {
-  public:
-    explicit Listener(std::uint16_t port) : fd_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-        const int yes = 1;  // An earlier test's connections to this port may be in TIME_WAIT.
-        setsockopt(fd_, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-        sockaddr_in address{};
-        address.sin_family = AF_INET;
-        address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-        address.sin_port = htons(port);
-        if (bind(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
-            listen(fd_, 1) != 0)
-            harness::fail_with_errno("listen");
-    }
-    ~Listener() { close(fd_); }
-    Listener(const Listener&) = delete;
-    Listener& operator=(const Listener&) = delete;
-
-  private:
-    int fd_;
-};
-
 TEST_F(RefusalTest, PortsInUse) {
     const auto data_dir = (dir_ / "data").string();
     {
-        const Listener listener(client_port_.number());
+        const bus::test::RawListener listener(client_port_.number());
         EXPECT_TRUE(refuses(run_other({"--data-dir", data_dir}), exit_error,
                             {client_port_.url(), "another process"}));
     }
     {
-        const Listener listener(peer_port_.number());
+        const bus::test::RawListener listener(peer_port_.number());
         EXPECT_TRUE(
             refuses(run_other({"--data-dir", data_dir}), exit_error, {peer_port_.url(), "another process"}));
     }

@@ -6,8 +6,8 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "base/check.h"
 #include "bus/support/await.h"
@@ -29,6 +29,16 @@ sockaddr_in loopback(std::uint16_t port) {
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     address.sin_port = htons(port);
     return address;
+}
+
+Descriptor open_socket(int family, int flags = 0) {
+    Descriptor opened(socket(family, SOCK_STREAM | SOCK_CLOEXEC | flags, 0));
+    KV_CHECK(opened.fd() >= 0);
+    return opened;
+}
+
+bool connect_to(const Descriptor& socket, const auto& address) {
+    return connect(socket.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
 }
 
 std::string big_endian(std::uint64_t number, int bytes) {
@@ -61,21 +71,27 @@ std::string zmtp_frame(std::string_view bytes, bool more) {
     return flags + big_endian(bytes.size(), 8) + std::string(bytes);
 }
 
-RawConnection::RawConnection(std::uint16_t port) : fd_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    KV_CHECK(fd_ >= 0);
-    set_deadlines(fd_);
-    const auto address = loopback(port);
-    KV_CHECK(connect(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
+Descriptor knock(std::uint16_t port) {
+    Descriptor socket = open_socket(AF_INET, SOCK_NONBLOCK);
+    connect_to(socket, loopback(port));
+    return socket;
 }
 
-RawConnection::RawConnection(Accepted, int fd) : fd_(fd) {
-    set_deadlines(fd_);
+RawConnection::RawConnection(Descriptor socket) : socket_(std::move(socket)) {
+    set_deadlines(socket_.fd());
 }
 
-RawConnection::RawConnection(RawConnection&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+RawConnection::RawConnection(std::uint16_t port) : RawConnection(open_socket(AF_INET)) {
+    KV_CHECK(connect_to(socket_, loopback(port)));
+}
 
-RawConnection::~RawConnection() {
-    if (fd_ >= 0) close(fd_);
+std::optional<RawConnection> RawConnection::try_connect(std::uint16_t port, Loopback kind) {
+    const bool is_ipv6 = kind == Loopback::ipv6;
+    RawConnection connection(open_socket(is_ipv6 ? AF_INET6 : AF_INET));
+    const sockaddr_in6 ipv6{.sin6_family = AF_INET6, .sin6_port = htons(port), .sin6_addr = in6addr_loopback};
+    if (is_ipv6 ? connect_to(connection.socket_, ipv6) : connect_to(connection.socket_, loopback(port)))
+        return connection;
+    return std::nullopt;
 }
 
 bool RawConnection::shake_hands(std::string_view socket_type, std::string_view identity) {
@@ -91,9 +107,9 @@ std::string RawConnection::read_ready() {
     return head.size() < greeting_bytes + 2 ? "" : receive(static_cast<unsigned char>(head.back()));
 }
 
-bool RawConnection::send(std::string_view bytes) {
+bool RawConnection::send(std::string_view bytes) const {
     while (!bytes.empty()) {
-        const auto sent = ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+        const auto sent = ::send(socket_.fd(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
         if (sent <= 0) return false;
         bytes.remove_prefix(static_cast<std::size_t>(sent));
     }
@@ -104,7 +120,7 @@ std::string RawConnection::receive(std::size_t size) {
     std::string bytes(size, '\0');
     std::size_t got = 0;
     while (got < size) {
-        const auto more = recv(fd_, bytes.data() + got, size - got, 0);
+        const auto more = recv(socket_.fd(), bytes.data() + got, size - got, 0);
         if (more <= 0) break;
         got += static_cast<std::size_t>(more);
     }
@@ -113,7 +129,7 @@ std::string RawConnection::receive(std::size_t size) {
 }
 
 std::size_t RawConnection::send_some(std::string_view bytes) const {
-    const auto sent = ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+    const auto sent = ::send(socket_.fd(), bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
     return sent > 0 ? static_cast<std::size_t>(sent) : 0;
 }
 
@@ -122,7 +138,7 @@ std::size_t RawConnection::skip_some(std::size_t bytes_max) const {
     std::size_t received = 0;
     while (received < bytes_max) {
         const auto more =
-            recv(fd_, ignored.data(), std::min(ignored.size(), bytes_max - received), MSG_DONTWAIT);
+            recv(socket_.fd(), ignored.data(), std::min(ignored.size(), bytes_max - received), MSG_DONTWAIT);
         if (more <= 0) break;
         received += static_cast<std::size_t>(more);
     }
@@ -132,36 +148,46 @@ std::size_t RawConnection::skip_some(std::size_t bytes_max) const {
 bool RawConnection::closed_by_peer() {
     char ignored[4096];
     ssize_t got = 0;
-    while ((got = recv(fd_, ignored, sizeof ignored, 0)) > 0) {
+    while ((got = recv(socket_.fd(), ignored, sizeof ignored, 0)) > 0) {
     }
     return got == 0 || errno == ECONNRESET;
 }
 
 void RawConnection::reset() {
     const linger at_once{.l_onoff = 1, .l_linger = 0};
-    KV_CHECK(setsockopt(fd_, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once) == 0);
-    close(std::exchange(fd_, -1));
+    KV_CHECK(setsockopt(socket_.fd(), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once) == 0);
+    socket_ = Descriptor();
 }
 
-RawListener::RawListener(std::uint16_t port, int backlog)
-    : fd_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+std::string RawConnection::receive_all() const {
+    std::string all;
+    char part[4096];
+    ssize_t got = 0;
+    while ((got = recv(socket_.fd(), part, sizeof part, 0)) > 0)
+        all.append(part, static_cast<std::size_t>(got));
+    return got == 0 ? all : all + "<broken off>";
+}
+
+bool RawConnection::is_closed_within(Duration time) const {
+    pollfd waited{.fd = socket_.fd(), .events = POLLIN, .revents = 0};
+    char byte = 0;
+    return poll(&waited, 1, static_cast<int>(to_milliseconds(time))) > 0 &&
+           recv(socket_.fd(), &byte, 1, MSG_PEEK) <= 0;
+}
+
+RawListener::RawListener(std::uint16_t port, int backlog) : socket_(open_socket(AF_INET)) {
     const int on = 1;
     const auto address = loopback(port);
-    KV_CHECK(fd_ >= 0);
-    KV_CHECK(setsockopt(fd_, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0);
-    KV_CHECK(bind(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
-    KV_CHECK(listen(fd_, backlog) == 0);
-    set_deadlines(fd_);
-}
-
-RawListener::~RawListener() {
-    close(fd_);
+    KV_CHECK(setsockopt(socket_.fd(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0);
+    KV_CHECK(bind(socket_.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
+    KV_CHECK(listen(socket_.fd(), backlog) == 0);
+    set_deadlines(socket_.fd());
 }
 
 RawConnection RawListener::accept() {
-    const int fd = accept4(fd_, nullptr, nullptr, SOCK_CLOEXEC);
+    const int fd = accept4(socket_.fd(), nullptr, nullptr, SOCK_CLOEXEC);
     KV_CHECK(fd >= 0, "nobody connected in time");
-    return {RawConnection::Accepted{}, fd};
+    return RawConnection(Descriptor(fd));
 }
 
 RawConnection RawListener::accept_dealer() {

@@ -1,4 +1,4 @@
-// Connections that nobody would call clients: many at once and silent, or slow to read. One thread.
+// A connection that nobody would call a client. One thread.
 #pragma once
 
 #include <cstddef>
@@ -8,18 +8,6 @@
 #include "bus/support/raw_connection.h"
 
 namespace kvbus::endurance {
-
-// A TCP connection to a port of this machine, for as long as this lives, whether or not anybody takes it.
-class Knock {
-  public:
-    explicit Knock(std::uint16_t port);
-    ~Knock();
-    Knock(Knock&& other) noexcept;
-    Knock& operator=(Knock&&) = delete;
-
-  private:
-    int fd_;
-};
 
 // A client that asks for more than it takes in.
 class SlowReader {

@@ -127,13 +127,13 @@ class NoDescriptors final : public Trouble {
     }
     void go_on(harness::Cluster& cluster) override {
         for (int i = 0; i < 100; ++i)
-            idle_.emplace_back(port_of(cluster, i % cluster.size()));
+            idle_.push_back(bus::test::knock(port_of(cluster, i % cluster.size())));
         if (idle_.size() > 3000) idle_.clear();
     }
     void end(harness::Cluster& /*cluster*/) override { idle_.clear(); }
 
   private:
-    std::vector<Knock> idle_;
+    std::vector<Descriptor> idle_;
 };
 
 // Others fill the leader's disk to the last byte, and make room again after a while.

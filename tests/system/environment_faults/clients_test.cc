@@ -9,7 +9,6 @@
 #include <sys/resource.h>
 
 #include "bus/support/raw_connection.h"
-#include "system/endurance/crowd.h"
 #include "system/longevity/figures.h"
 #include "system/system_test.h"
 #include "wire/client_frames.h"
@@ -110,10 +109,10 @@ TEST_F(ClientsTest, ThatTakeAllDescriptorsWaitUntilOthersGo) {
     put(*client_, "before", "v");
     const rlimit few{256, 256};
     ASSERT_EQ(prlimit(cluster_->pid(0), RLIMIT_NOFILE, &few, nullptr), 0);
-    std::vector<endurance::Knock> idle;
+    std::vector<Descriptor> idle;
     idle.reserve(300);
     for (int i = 0; i < 300; ++i)
-        idle.emplace_back(port());
+        idle.push_back(bus::test::knock(port()));
     harness::wait_for("the node to say so", harness::patience, [&]() -> std::string {
         cluster_->must_run(0);
         const auto log = harness::read_file(cluster_->log(0));

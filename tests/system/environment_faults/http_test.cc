@@ -13,7 +13,7 @@ namespace kvbus {
 namespace {
 
 using admin::test::ask;
-using admin::test::HttpConnection;
+using admin::test::RawConnection;
 using testing::HasSubstr;
 using testing::StartsWith;
 
@@ -74,7 +74,7 @@ TEST_F(HttpTest, ListensOnTheSameAddressAfterEachRestart) {
     harness::Cluster cluster(dir_, {.nodes = 1, .flags = {"--listen-http", loopback_at(http_)}});
     for (int i = 0; i < 5; ++i) {
         cluster.start_all();
-        const HttpConnection idle(http_.number());
+        const RawConnection idle(http_.number());
         wait_for_health(http_, "true");
         cluster.kill(0);
     }
@@ -97,7 +97,7 @@ TEST_F(HttpTest, IdleConnectionsHoldUpNeitherHealthNorAStop) {
     harness::Cluster cluster(dir_, {.nodes = 1, .flags = {"--listen-http", loopback_at(http_)}});
     cluster.start_all();
     wait_for_health(http_, "true");
-    std::vector<HttpConnection> others;
+    std::vector<RawConnection> others;
     for (int i = 0; i < 200; ++i) {
         others.emplace_back(http_.number());
         EXPECT_TRUE(others.back().send(i % 2 == 0 ? "" : "GET /health HTTP/1.1\r\nX-Sl"));
@@ -110,7 +110,7 @@ TEST_F(HttpTest, IdleConnectionsHoldUpNeitherHealthNorAStop) {
 TEST_F(HttpTest, AHeadWithoutAnEndTakesNoMemory) {
     harness::Cluster cluster(dir_, {.nodes = 1, .flags = {"--listen-http", loopback_at(http_)}});
     cluster.start_all();
-    const HttpConnection endless(http_.number());
+    const RawConnection endless(http_.number());
     ASSERT_TRUE(endless.send("GET /health HTTP/1.1\r\nX-Endless: "));
     const std::string more(1 << 20, 'x');
     int sent_mb = 0;
