@@ -2,7 +2,7 @@
 from pathlib import Path
 
 from etcd_deployments.fixture import DeploymentCase
-from etcd_member.kubernetes import kubernetes_program
+from etcd_member.kubernetes import apiserver_command, kubernetes_program
 
 
 class ControlPlaneCase(DeploymentCase):
@@ -12,14 +12,11 @@ class ControlPlaneCase(DeploymentCase):
         self.env |= {"PATH": f"{programs}:{self.env['PATH']}", "KUBECONFIG": str(self.dir / "kubeconfig"),
                      "KVCTL_ENDPOINTS": f"ipc://{self.dir}/data/kvbus.run/root"}
         self.background("member", "etcd --data-dir data")
-        self.sh("""echo token,admin,1,system:masters >tokens
-                   kubectl config set-cluster test --server https://127.0.0.1:6443 --certificate-authority ca.crt
+        self.sh("""kubectl config set-cluster test --server https://127.0.0.1:6443 --certificate-authority ca.crt
                    kubectl config set-credentials test --token token
                    kubectl config set-context test --cluster test --user test --namespace shop; kubectl config use-context test""")
-        self.background("apiserver", "kube-apiserver --etcd-servers http://127.0.0.1:2379 --etcd-compaction-interval 0 --bind-address 127.0.0.1 "
-                        "--advertise-address 10.0.0.254 --tls-cert-file tls.crt --tls-private-key-file tls.key --token-auth-file tokens "
-                        "--authorization-mode RBAC --service-account-key-file tls.crt --service-account-signing-key-file tls.key "
-                        "--service-account-issuer https://issuer.invalid --service-cluster-ip-range 10.96.0.0/24")
+        self.background("apiserver", f"{apiserver_command(self, 'http://127.0.0.1:2379', 'tls')} --etcd-compaction-interval 0 "
+                        "--bind-address 127.0.0.1 --advertise-address 10.0.0.254 --authorization-mode RBAC")
         self.eventually("curl -fsS --cacert ca.crt https://127.0.0.1:6443/readyz")
         self.background("controllers", "kube-controller-manager --kubeconfig kubeconfig --secure-port 0 --flex-volume-plugin-dir plugins")
         request = self.sh("openssl req -new -key tls.key -subj /CN=user | base64 -w0")

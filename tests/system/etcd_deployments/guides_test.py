@@ -2,7 +2,7 @@
 import json
 
 from etcd_deployments.fixture import CURL, IS_CONTROL, THREE, TLS, DeploymentCase, by_flags, for_host, for_hosts
-from etcd_member.kubernetes import kubernetes_program
+from etcd_member.kubernetes import apiserver_command, kubernetes_program
 from harness.cluster import PATIENCE
 
 API = f"{CURL} -H 'Authorization: Bearer token' -H 'Content-Type: application/json' https://127.0.0.1:6443"
@@ -14,7 +14,7 @@ class GuideCase(DeploymentCase):
     """A test begins with the ConfigMap `saved`."""
 
     def setUp(self):
-        self.apiserver = kubernetes_program("kube-apiserver")  # before the network is cut off
+        kubernetes_program("kube-apiserver")  # before the network is cut off
         super().setUp()
         self.start_founders(THREE)
         self.assert_one_cluster(THREE)
@@ -41,12 +41,8 @@ class GuideCase(DeploymentCase):
             self.stop(f"m{host}")
 
     def start_apiserver(self, hosts):
-        (self.dir / "tokens").write_text("token,admin,1,system:masters\n")
-        self.background("apiserver", f"{self.apiserver} --etcd-servers {for_hosts(self.client_url, hosts)} --etcd-cafile ca.crt "
-                        "--etcd-certfile tls.crt --etcd-keyfile tls.key --bind-address 127.0.0.1 --advertise-address 10.0.0.254 "
-                        "--tls-cert-file tls.crt --tls-private-key-file tls.key --token-auth-file tokens --service-account-key-file tls.crt "
-                        "--service-account-signing-key-file tls.key --service-account-issuer https://issuer.invalid "
-                        "--service-cluster-ip-range 10.96.0.0/24")
+        self.background("apiserver", f"{apiserver_command(self, for_hosts(self.client_url, hosts), 'tls')} --etcd-cafile ca.crt "
+                        "--etcd-certfile tls.crt --etcd-keyfile tls.key --bind-address 127.0.0.1 --advertise-address 10.0.0.254")
         self.eventually(f"{API}/readyz; {API}/api/v1/namespaces/default")
 
     def create(self, name):

@@ -5,7 +5,7 @@ import ssl
 import time
 from contextlib import closing
 
-from etcd_member.kubernetes import kubernetes_program
+from etcd_member.kubernetes import apiserver_command
 from harness.certificates import issue_host
 from harness.cluster import wait_for
 from harness.conditions import HOST
@@ -19,14 +19,11 @@ class ApiServers:
 
     def start_apiservers(self, names, first_map="first"):
         issue_host(self, "api")
-        (self.dir / "tokens").write_text("token,admin,1,system:masters\n")
         self.tls, self.api_ports = ssl.create_default_context(cafile=self.dir / "ca.crt"), {}
         for name in names:
             self.api_ports[name] = reserve_ports(1)
-            self.background(f"api-{name}", f"{kubernetes_program('kube-apiserver')} --etcd-servers http://{HOST}:{self.ports[name]} --bind-address {HOST} "
-                            f"--secure-port {self.api_ports[name]} --advertise-address 192.0.2.1 --endpoint-reconciler-type none "
-                            "--tls-cert-file api.crt --tls-private-key-file api.key --token-auth-file tokens --service-account-key-file api.crt "
-                            "--service-account-signing-key-file api.key --service-account-issuer https://issuer.invalid --service-cluster-ip-range 10.96.0.0/24")
+            self.background(f"api-{name}", f"{apiserver_command(self, f'http://{HOST}:{self.ports[name]}', 'api')} --bind-address {HOST} "
+                            f"--secure-port {self.api_ports[name]} --advertise-address 192.0.2.1 --endpoint-reconciler-type none")
             wait_for(lambda: self.create(name, f"{first_map}-{name}"), self.logs)
 
     def request(self, name, body=None, timeout=30):

@@ -9,7 +9,7 @@ import yaml
 
 from etcd_api.fixture import EtcdCase
 from etcd_member.fixture import KVBUS_ETCD, READY
-from etcd_member.kubernetes import kubernetes_program
+from etcd_member.kubernetes import apiserver_command, kubernetes_program
 from harness.certificates import issue_authority, issue_host
 from harness.cluster import PATIENCE, wait_for
 from security.namespaces import Namespaces, can_make_namespaces
@@ -25,7 +25,7 @@ class KubeadmCase(EtcdCase):
     def setUp(self):
         super().setUp()
         self.needs_etcd()
-        self.kubeadm, self.apiserver = map(kubernetes_program, ("kubeadm", "kube-apiserver"))
+        self.kubeadm = kubernetes_program("kubeadm")  # Its package also has kube-apiserver.
         self.network = self.enterContext(Namespaces(len(HOSTS)))
         (self.dir / "bin").mkdir()
         (self.dir / "bin/etcd").symlink_to(KVBUS_ETCD)
@@ -87,15 +87,12 @@ class KubeadmCase(EtcdCase):
 
     def start_apiserver(self, host=None):
         """On that host, or else beside the test. Returns a curl command that lacks only the path."""
-        address, program = f"10.0.0.{host or 254}", self.on(host, str(self.apiserver)) if host else self.apiserver
+        address = f"10.0.0.{host or 254}"
         issue_host(self, "api", hosts=f"IP:{address}")
-        (self.dir / "tokens").write_text("token,admin,1,system:masters\n")
-        self.background("apiserver", f"{program} --etcd-servers {','.join(f'https://10.0.0.{each}:2379' for each in HOSTS)} "
+        command = apiserver_command(self, ",".join(f"https://10.0.0.{each}:2379" for each in HOSTS), "api", self.service_range)
+        self.background("apiserver", f"{self.on(host, command) if host else command} "
                         "--etcd-cafile cp1/pki/etcd/ca.crt --etcd-certfile cp1/pki/apiserver-etcd-client.crt "
-                        f"--etcd-keyfile cp1/pki/apiserver-etcd-client.key --bind-address {address} --advertise-address {address} "
-                        "--tls-cert-file api.crt --tls-private-key-file api.key --token-auth-file tokens --service-account-key-file api.crt "
-                        "--service-account-signing-key-file api.key --service-account-issuer https://issuer.invalid "
-                        f"--service-cluster-ip-range {self.service_range}")
+                        f"--etcd-keyfile cp1/pki/apiserver-etcd-client.key --bind-address {address} --advertise-address {address}")
         api = f"curl -fs --cacert ca.crt -H 'Authorization: Bearer token' -H 'Content-Type: application/json' https://{address}:6443"
         self.eventually(f"{api}/readyz && {api}/api/v1/namespaces/default")
         return api

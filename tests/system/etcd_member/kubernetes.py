@@ -14,6 +14,15 @@ def kubernetes_program(name):
     return conda_program(name, "kubernetes-server=1.34", PROGRAMS)
 
 
+def apiserver_command(case, etcd_urls, certificate, service_range="10.96.0.0/24"):
+    """Lacks only the addresses and the credentials for etcd. The bearer token `token` is an administrator's."""
+    (case.dir / "tokens").write_text("token,admin,1,system:masters\n")
+    return (f"{kubernetes_program('kube-apiserver')} --etcd-servers {etcd_urls} --token-auth-file tokens "
+            f"--tls-cert-file {certificate}.crt --tls-private-key-file {certificate}.key "
+            f"--service-account-key-file {certificate}.crt --service-account-signing-key-file {certificate}.key "
+            f"--service-account-issuer https://issuer.invalid --service-cluster-ip-range {service_range}")
+
+
 def conda_program(name, package=None, programs=None):
     package, programs = package or name, programs or BUILD / name / "bin"
     if not (programs / name).exists():

@@ -2,7 +2,7 @@
 import json
 
 from etcd_deployments.fixture import DeploymentCase
-from etcd_member.kubernetes import kubernetes_program
+from etcd_member.kubernetes import apiserver_command, kubernetes_program
 from large_replies.fixture import PODS, BudgetCase
 from memory.etcd_load import Load, start
 
@@ -28,7 +28,7 @@ class FullHistory(DeploymentCase, BudgetCase):
     needs_reference = False
 
     def setUp(self):
-        self.apiserver = kubernetes_program("kube-apiserver")  # before the network is cut off
+        kubernetes_program("kube-apiserver")  # before the network is cut off
         super().setUp()
 
     def test_kube_apiserver_lists_15000_pods(self):
@@ -40,11 +40,8 @@ class FullHistory(DeploymentCase, BudgetCase):
         for first in range(0, POD_COUNT, PODS_PER_TXN):
             start(self.load.client, "Txn", success=[dict(request_put=stored_pod(first + each)) for each in range(PODS_PER_TXN)]).result()
         self.fill_history()
-        self.sh("echo token,admin,1,system:masters >tokens")
-        self.background("apiserver", f"{self.apiserver} --etcd-servers http://127.0.0.1:2379 --bind-address 127.0.0.1 "
-                        "--advertise-address 10.0.0.254 --tls-cert-file tls.crt --tls-private-key-file tls.key --token-auth-file tokens "
-                        "--authorization-mode RBAC --service-account-key-file tls.crt --service-account-signing-key-file tls.key "
-                        "--service-account-issuer https://issuer.invalid --service-cluster-ip-range 10.96.0.0/24")
+        self.background("apiserver", f"{apiserver_command(self, 'http://127.0.0.1:2379', 'tls')} --bind-address 127.0.0.1 "
+                        "--advertise-address 10.0.0.254 --authorization-mode RBAC")
         self.eventually(f"{CURL}/readyz")
         self.eventually(f"{CURL}/api/v1/pods?resourceVersion=0 -o pods.json")  # Only its cache answers this request.
         self.assertEqual(len(json.loads((self.dir / "pods.json").read_text())["items"]), POD_COUNT)

@@ -11,7 +11,7 @@ import threading
 import time
 
 from etcd_api.fixture import b64
-from etcd_member.kubernetes import kubernetes_program
+from etcd_member.kubernetes import apiserver_command
 from harness.certificates import issue_authority, issue_host
 from harness.cluster import BOUNDS_SPEED, PATIENCE, wait_for
 from harness.ports import reserve_ports
@@ -95,13 +95,9 @@ class Kubernetes(MigrationCase):
 
     def start_apiserver(self):
         self.api_port, self.trust = reserve_ports(1), ssl.create_default_context(cafile=self.dir / "ca.crt")
-        (self.dir / "tokens").write_text("token,admin,1,system:masters\n")
-        self.background("apiserver", f"{kubernetes_program('kube-apiserver')} --etcd-servers {','.join(self.url(name, LOCAL) for name in self.names)} "
+        self.background("apiserver", f"{apiserver_command(self, ','.join(self.url(name, LOCAL) for name in self.names), 'server')} "
                         "--etcd-cafile ca.crt --etcd-certfile client.crt --etcd-keyfile client.key --etcd-compaction-interval 1m "
-                        f"--bind-address 127.0.0.1 --secure-port {self.api_port} --advertise-address 127.0.0.1 --endpoint-reconciler-type none "
-                        "--tls-cert-file server.crt --tls-private-key-file server.key --token-auth-file tokens --service-account-key-file server.crt "
-                        "--service-account-signing-key-file server.key --service-account-issuer https://issuer.invalid "
-                        "--service-cluster-ip-range 10.96.0.0/24")
+                        f"--bind-address 127.0.0.1 --secure-port {self.api_port} --advertise-address 127.0.0.1 --endpoint-reconciler-type none")
         self.eventually(f"for path in readyz api/v1/namespaces/default; do curl -fs --cacert ca.crt -H 'Authorization: Bearer token' "
                         f"https://127.0.0.1:{self.api_port}/$path; done")
 
