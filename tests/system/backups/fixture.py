@@ -14,8 +14,7 @@ def revision_in(case, file):
 
 
 def findings(case, name):
-    found = case.attempt(f"kvctl --endpoints ipc://$PWD/{name}.etcd/kvbus.run/root doctor -w json").stdout
-    return {each["kind"]: each["finding"] for each in json.loads(found or "[]")}
+    return {each["kind"]: each["finding"] for each in case.doctor_findings(f"kvctl --endpoints ipc://$PWD/{name}.etcd/kvbus.run/root")}
 
 
 def save_and_go_on(case, *flags, names=("m1",)):

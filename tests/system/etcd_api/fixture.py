@@ -9,11 +9,10 @@ import unittest
 from contextlib import closing, suppress
 from pathlib import Path
 
-from harness.cluster import BUILD, KVD, PATIENCE, Cluster
+from harness.cluster import BUILD, PATIENCE, Cluster
 from harness.conditions import ADDRESS, CONDITION, HOST, HOSTS
 from harness.ports import reserve_ports
 
-KVETCD = KVD.with_name("kvetcd")
 DEBIANS = BUILD / "etcd/usr/bin"  # the ctest fixture fetch_etcd unpacks etcd and etcdctl there
 GIVE_UP_SECONDS = 0.05
 ROOT_KEY = 'root-key = ".config/kvbus/kvctl.key"\n'

@@ -1,4 +1,5 @@
 """The cluster fixture of all tests and benchmarks in Python: processes on loopback, in a directory of their own."""
+import json
 import os
 import re
 import select
@@ -105,6 +106,10 @@ class Cluster:
     def says(self, script: str, status: int, text: str, stdin: bytes = b"") -> None:
         done = self.attempt(script, stdin)
         assert text in done.stderr.decode() and done.returncode == status, (script, done.returncode, done.stderr.decode())
+
+    def doctor_findings(self, kvctl: str = "kvctl") -> list[dict[str, str]]:
+        """Its findings, which are none if it gets no answer."""
+        return list(json.loads(self.attempt(f"{kvctl} doctor -w json").stdout or "[]"))
 
     def eventually(self, script: str) -> None:
         wait_for(lambda: self.attempt(script).returncode == 0, lambda: f"{self.attempt(script)}{self.logs()}")

@@ -1,5 +1,4 @@
 """Members with TLS and client certificates, as kubeadm sets them up, and kvctl at their client URLs."""
-import json
 
 from etcd_api.fixture import urls_at
 from etcd_member.fixture import MemberCase
@@ -38,5 +37,4 @@ class ClientUrlCase(MemberCase):
 
     def findings(self, start=None):
         """The findings of doctor, each as "KIND: TEXT"."""
-        found = self.attempt((start or self.kvctl("")) + " doctor -w json").stdout
-        return "\n".join(f"{each['kind']}: {each['finding']}" for each in json.loads(found or "[]"))
+        return "\n".join(f"{each['kind']}: {each['finding']}" for each in self.doctor_findings(start or self.kvctl("")))

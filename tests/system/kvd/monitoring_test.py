@@ -12,8 +12,7 @@ from security.fixture import add_alice
 class Seeing(OperatedCase):
     def findings(self):
         """But for those that a busy machine brings."""
-        kinds = {finding["kind"] for finding in json.loads(self.attempt("kvctl doctor -w json").stdout or "[]")}
-        return kinds - {"slow-disk", "saturated", "disk-nearly-full"}
+        return {finding["kind"] for finding in self.doctor_findings()} - {"slow-disk", "saturated", "disk-nearly-full"}
 
     def test_metrics_and_rules_pass_promtool_and_name_the_same(self):
         promtool = prometheus_program("promtool")

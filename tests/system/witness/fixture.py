@@ -1,5 +1,4 @@
 """Steps and checks for a KvbusEtcdForm with the members n1, n2 and so on, and the witness w."""
-import json
 from base64 import b64decode
 
 from conditions.forms import answer
@@ -99,8 +98,8 @@ def assert_refuses_calls(case, name):
 
 
 def findings(case, name):
-    found = case.attempt(f"kvctl --endpoints {case.native_endpoint(name)} doctor -w json").stdout
-    return [f"{each['kind']}: {each['finding']}: {each['wayOut']}" for each in json.loads(found or "[]")]
+    found = case.doctor_findings(f"kvctl --endpoints {case.native_endpoint(name)}")
+    return [f"{each['kind']}: {each['finding']}: {each['wayOut']}" for each in found]
 
 
 def await_finding(case, name, text):
