@@ -65,6 +65,15 @@ std::string write(Write&& values) {
     return {buffer.data(), buffer.size()};
 }
 
+// An array as another client would write it.
+template <class... Values>
+std::string array(const Values&... values) {
+    return write([&](auto& packer) {
+        packer.pack_array(sizeof...(values));
+        (packer.pack(values), ...);
+    });
+}
+
 // --- damage ------------------------------------------------------------------------------------------------
 
 enum class Edit {

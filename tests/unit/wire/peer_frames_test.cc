@@ -280,22 +280,14 @@ TEST(PeerFrames, WhatAnEarlierVersionDoesNotSayHasADefault) {
     EXPECT_FALSE(std::get<ForwardReply>(without_last(two_outcomes(), 1)).refuses_for_good);
 }
 
-template <class... Values>
-std::string frame_of(const Values&... values) {
-    return oracle::write([&](auto& packer) {
-        packer.pack_array(sizeof...(values));
-        (packer.pack(values), ...);
-    });
-}
-
 TEST(PeerFrames, UnknownVersionsAndKindsAreNamed) {
-    const auto version = decode_peer_frame(frame_of(9, 11, 12, 13, 14, 5, 1, 1, 1));
+    const auto version = decode_peer_frame(oracle::array(9, 11, 12, 13, 14, 5, 1, 1, 1));
     ASSERT_FALSE(version.ok());
     EXPECT_EQ(version.error().code, Code::unsupported);
     EXPECT_THAT(version.error().message, HasSubstr("version 9"));
 
     for (const int kind : {0, 15, 256, 257}) {
-        const auto frame = decode_peer_frame(frame_of(1, 11, 12, 13, 14, kind, 1, 1, 1));
+        const auto frame = decode_peer_frame(oracle::array(1, 11, 12, 13, 14, kind, 1, 1, 1));
         ASSERT_FALSE(frame.ok());
         EXPECT_EQ(frame.error().code, Code::unsupported);
         EXPECT_THAT(frame.error().message, HasSubstr("kind " + std::to_string(kind)));
@@ -303,8 +295,9 @@ TEST(PeerFrames, UnknownVersionsAndKindsAreNamed) {
 }
 
 TEST(PeerFrames, GarbageIsMalformed) {
-    for (const std::string& bytes : {std::string(), std::string("hello"), frame_of(), frame_of(1, 2, 3),
-                                     frame_of(1, 11, 12, 13, 14, 5, "x", 1, 1)}) {
+    for (const std::string& bytes :
+         {std::string(), std::string("hello"), oracle::array(), oracle::array(1, 2, 3),
+          oracle::array(1, 11, 12, 13, 14, 5, "x", 1, 1)}) {
         const auto frame = decode_peer_frame(bytes);
         ASSERT_FALSE(frame.ok());
         EXPECT_EQ(frame.error().code, Code::malformed);
@@ -355,7 +348,7 @@ TEST(PeerFrames, LimitsOfSnapshots) {
     EXPECT_TRUE(refused(install(voters)));
 
     EXPECT_TRUE(refused(ChunkRequest{{76, static_cast<SnapshotSection>(2), 77}}));
-    EXPECT_FALSE(decode_peer_frame(frame_of(1, 11, 12, 13, 14, 13, 76, 0, std::uint64_t{1} << 32)).ok());
+    EXPECT_FALSE(decode_peer_frame(oracle::array(1, 11, 12, 13, 14, 13, 76, 0, std::uint64_t{1} << 32)).ok());
 
     const std::string chunk(limits::snapshot_chunk_bytes_max, 'c');
     const std::string manifest(limits::snapshot_manifest_bytes_max, 'm');

@@ -11,6 +11,7 @@ namespace {
 using machine::Command;
 using machine::Delete;
 using machine::Put;
+using oracle::array;
 using ::testing::HasSubstr;
 
 std::string encoded(const Request& request) {
@@ -34,15 +35,6 @@ BadRequest refused(std::string_view bytes) {
     auto result = RequestReader(bytes).next();
     EXPECT_TRUE(std::holds_alternative<BadRequest>(result));
     return std::get<BadRequest>(std::move(result));
-}
-
-// An array as another client would write it; numbers and text only.
-template <class... Values>
-std::string array(const Values&... values) {
-    return oracle::write([&](auto& packer) {
-        packer.pack_array(sizeof...(values));
-        (packer.pack(values), ...);
-    });
 }
 
 TEST(Requests, OnTheWire) {

@@ -344,28 +344,20 @@ std::string message_of(const std::string& record, SnapshotSection section) {
     return built.ok() ? "" : built.error().message;
 }
 
-template <class... Values>
-std::string array_of(const Values&... values) {
-    return oracle::write([&](auto& packer) {
-        packer.pack_array(sizeof...(values));
-        (packer.pack(values), ...);
-    });
-}
-
 TEST(SnapshotChunks, RecordsStandInTheirSection) {
     using enum SnapshotSection;
-    EXPECT_THAT(message_of(array_of(4, "key", 1), changes), HasSubstr("cannot be read"));
-    EXPECT_THAT(message_of(array_of(2), state), HasSubstr("cannot be read"));
-    EXPECT_THAT(message_of(array_of(0), state), HasSubstr("cannot be read"));
-    EXPECT_THAT(message_of(array_of(7), state), HasSubstr("cannot be read"));
-    EXPECT_THAT(message_of(array_of(256 + 4, "key", 1), state), HasSubstr("cannot be read"));
-    EXPECT_THAT(message_of(array_of(4, "key", 1), state), HasSubstr("a deadline is of no live key"));
+    EXPECT_THAT(message_of(oracle::array(4, "key", 1), changes), HasSubstr("cannot be read"));
+    EXPECT_THAT(message_of(oracle::array(2), state), HasSubstr("cannot be read"));
+    EXPECT_THAT(message_of(oracle::array(0), state), HasSubstr("cannot be read"));
+    EXPECT_THAT(message_of(oracle::array(7), state), HasSubstr("cannot be read"));
+    EXPECT_THAT(message_of(oracle::array(256 + 4, "key", 1), state), HasSubstr("cannot be read"));
+    EXPECT_THAT(message_of(oracle::array(4, "key", 1), state), HasSubstr("a deadline is of no live key"));
 }
 
 TEST(SnapshotChunks, KeysAndValuesHaveTheirLimits) {
     const auto base = [](std::size_t key, std::size_t value) {
         std::string record("\x92\x02", 2);
-        return message_of(record + array_of(std::string(key, 'k'), std::string(value, 'v'), 9, 9, 1, 0),
+        return message_of(record + oracle::array(std::string(key, 'k'), std::string(value, 'v'), 9, 9, 1, 0),
                           SnapshotSection::changes);
     };
     EXPECT_THAT(base(limits::key_bytes_max, limits::value_bytes_max), HasSubstr("1 keys"));

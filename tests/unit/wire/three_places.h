@@ -15,6 +15,7 @@
 
 namespace kvbus::wire {
 
+using oracle::array;
 using AnyOperation = decltype(machine::Command::operation);
 
 inline machine::Command command_of(const AnyOperation& operation) {
@@ -65,14 +66,6 @@ inline Error refusal_of(std::string_view bytes) {
     auto result = RequestReader(bytes).next();
     EXPECT_TRUE(std::holds_alternative<BadRequest>(result)) << oracle::read(bytes);
     return std::holds_alternative<BadRequest>(result) ? std::get<BadRequest>(result).error : Error{};
-}
-
-template <class... Values>
-inline std::string array(const Values&... values) {
-    return oracle::write([&](auto& packer) {
-        packer.pack_array(sizeof...(values));
-        (packer.pack(values), ...);
-    });
 }
 
 }  // namespace kvbus::wire
