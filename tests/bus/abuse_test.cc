@@ -9,10 +9,10 @@
 
 #include "base/log.h"
 #include "base/random.h"
-#include "bus/support/child_process.h"
 #include "bus/support/client_socket.h"
 #include "bus/support/raw_connection.h"
 #include "bus/support/test_node.h"
+#include "child_process.h"
 #include "wire/limits.h"
 
 namespace kvbus::bus::test {
@@ -245,7 +245,8 @@ TEST(Abuse, NobodyCanForeseeTheNextRoutingId) {
 TEST(Abuse, ClaimsOfTheNextRoutingIdEndNoNode) {
     const ReservedPort client_port;
     const ReservedPort peer_port;
-    ChildProcess victim(client_port.url(), peer_port.url());
+    ChildProcess victim({BUS_CHILD, client_port.url(), peer_port.url()});
+    ASSERT_TRUE(victim.line()) << "it says when it listens";
     // libzmq aborts when an anonymous client gets the id that another has claimed. An identity of its own
     // starts with any byte but zero when libzmq's API sets it; the wire takes any.
     std::vector<RawConnection> claims;

@@ -2,9 +2,9 @@
 
 #include "base/clock.h"
 #include "bus/connect_probe.h"
-#include "bus/support/child_process.h"
 #include "bus/support/raw_connection.h"
 #include "bus/support/test_node.h"
+#include "child_process.h"
 
 namespace kvbus::bus::test {
 namespace {
@@ -26,7 +26,8 @@ TEST(PeerWatch, TellsOnceWheneverAPeersProcessIsKilled) {
     const ReservedPort child_peer;
     TestNode node({.peers = {peer(watched, child_peer.url())}});
     for (std::size_t life = 1; life <= 3; ++life) {
-        ChildProcess child(child_client.url(), child_peer.url());
+        ChildProcess child({BUS_CHILD, child_client.url(), child_peer.url()});
+        ASSERT_TRUE(child.line()) << "it says when it listens";
         ASSERT_TRUE(await_connected(node));
         EXPECT_EQ(node.record().lost.size(), life - 1);
         const Instant killed = monotonic_now();

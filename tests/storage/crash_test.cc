@@ -10,7 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "base/random.h"
-#include "storage/child_process.h"
+#include "child_process.h"
 #include "storage/snapshot_script.h"
 #include "storage/support.h"
 #include "storage/write_script.h"
@@ -48,7 +48,7 @@ class CrashTest : public testing::Test {
     void crash_after(std::uint64_t writes, std::uint64_t seed) {
         std::uint64_t reported = 0;
         {
-            ChildProcess child({"write", dir_.data(), std::to_string(seed)});
+            ChildProcess child({STORAGE_CHILD, "write", dir_.data(), std::to_string(seed)});
             while (reported < writes) {
                 const auto line = child.line();
                 ASSERT_TRUE(line) << "the child ended by itself";
@@ -104,7 +104,7 @@ class SnapshotCrashTest : public testing::Test {
     void crash_after(std::uint64_t writes, std::uint64_t seed) {
         Reported reported;
         {
-            ChildProcess child({"snapshots", dir_.data(), std::to_string(seed)});
+            ChildProcess child({STORAGE_CHILD, "snapshots", dir_.data(), std::to_string(seed)});
             while (reported.written < writes) {
                 const auto line = child.line();
                 ASSERT_TRUE(line) << "the child ended by itself";

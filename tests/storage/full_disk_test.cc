@@ -8,7 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "storage/child_process.h"
+#include "child_process.h"
 #include "storage/support.h"
 
 namespace kvbus::storage {
@@ -23,7 +23,7 @@ class FullDisk : public testing::Test {
     // What a child says first that does this on a small filesystem. Skips the test where it may mount none.
     std::string begin(const std::string& what) {
         std::filesystem::create_directory(temp_.data());
-        child_.emplace(std::vector<std::string>{what, temp_.data()});
+        child_.emplace(std::vector<std::string>{STORAGE_CHILD, what, temp_.data()});
         std::string said = child_->line().value_or("nothing");
         if (said.starts_with("cannot mount")) skip(said);
         return said;

@@ -1,4 +1,4 @@
-// A process of the storage_child program: started, listened to, killed. One thread.
+// A program of the storage or bus tests: started, listened to, killed. One thread.
 #pragma once
 
 #include <optional>
@@ -7,11 +7,11 @@
 
 #include <sys/types.h>
 
-namespace kvbus::storage {
+namespace kvbus {
 
 class ChildProcess {
   public:
-    explicit ChildProcess(std::vector<std::string> arguments);
+    explicit ChildProcess(const std::vector<std::string>& arguments);
     ~ChildProcess();
     ChildProcess(const ChildProcess&) = delete;
     ChildProcess& operator=(const ChildProcess&) = delete;
@@ -20,6 +20,7 @@ class ChildProcess {
     [[nodiscard]] std::optional<std::string> line();
 
     void kill();
+    [[nodiscard]] bool running();
     [[nodiscard]] int exit_code();  // waits for the end; -1 when a signal ended it
 
   private:
@@ -31,4 +32,4 @@ class ChildProcess {
     std::optional<int> status_;
 };
 
-}  // namespace kvbus::storage
+}  // namespace kvbus

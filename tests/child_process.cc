@@ -1,4 +1,4 @@
-#include "storage/child_process.h"
+#include "child_process.h"
 
 #include <array>
 
@@ -10,10 +10,9 @@
 #include "base/check.h"
 #include "process/spawn.h"
 
-namespace kvbus::storage {
+namespace kvbus {
 
-ChildProcess::ChildProcess(std::vector<std::string> arguments) {
-    arguments.insert(arguments.begin(), STORAGE_CHILD);
+ChildProcess::ChildProcess(const std::vector<std::string>& arguments) {
     std::array<int, 2> pipe_ends{};
     KV_CHECK(pipe2(pipe_ends.data(), O_CLOEXEC) == 0, "no pipe");
     pid_ = spawn(arguments, {.standard_files = {-1, pipe_ends[1], -1}});
@@ -46,6 +45,11 @@ void ChildProcess::kill() {
     if (!status_) ::kill(pid_, SIGKILL);
 }
 
+bool ChildProcess::running() {
+    if (int status = 0; !status_ && waitpid(pid_, &status, WNOHANG) == pid_) status_ = status;
+    return !status_;
+}
+
 int ChildProcess::exit_code() {
     return WIFEXITED(wait()) ? WEXITSTATUS(*status_) : -1;
 }
@@ -59,4 +63,4 @@ int ChildProcess::wait() {
     return *status_;
 }
 
-}  // namespace kvbus::storage
+}  // namespace kvbus
