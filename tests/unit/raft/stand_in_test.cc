@@ -116,6 +116,31 @@ TEST_F(StandingIn, TheRecordOfAWitnessThatHasLostItsDiskIsMissing) {
     EXPECT_EQ(node.core().record_state(), RecordState::missing);
 }
 
+// Otherwise a member that starts from an old copy of its disk could win with the witness's vote.
+TEST_F(StandingIn, TheFloorFollowsTheCommitIndexEveryTenElectionTimeouts) {
+    const int heartbeats_between_floors = 10 * timeout_max / heartbeat;
+    const auto record_within = [&](int heartbeats) -> std::optional<WitnessRecord> {
+        for (; heartbeats > 0; --heartbeats) {
+            node.pass(heartbeat);
+            round = node.sent<Heartbeat>().back().body.round;
+            if (!node.sent<WitnessRequest>().empty()) return node.only<WitnessRequest>(three).body.record;
+            node.receive(two, 2, HeartbeatReply{round, node.status().last});
+            node.receive(three, 2, HeartbeatReply{round});
+        }
+        return std::nullopt;
+    };
+    for (const std::uint64_t index : {3, 4}) {
+        write({two});
+        EXPECT_FALSE(record_within(heartbeats_between_floors - 1)) << "the witness syncs each record";
+        const std::optional<WitnessRecord> record = record_within(1);
+        ASSERT_TRUE(record);
+        EXPECT_EQ(record->floor, at(2, index));
+        EXPECT_THAT(record->holders, IsEmpty());
+        node.receive(three, 2, WitnessReply{record->serial});
+    }
+    EXPECT_FALSE(record_within(2 * heartbeats_between_floors)) << "nothing was committed since";
+}
+
 TEST_F(Leading, AWitnessWithoutAVoteNeedsNoRecord) {
     lead();
     ASSERT_TRUE(
