@@ -1,9 +1,10 @@
 # One program per folder of src, so that each is proved to link without what stands above it.
 set(unit_raft_bed raft_memory_disk)  # tests/scenario
 set(unit_etcd_http_bed kvbus_base)
+set(unit_certificates_bed OpenSSL::Crypto)
 set(unit_base_threads THREADS)
 set(unit_client_threads THREADS)
-foreach(part base raft machine wire compression node client kvd bolt etcd_http etcd_native launcher kvctl kvbench)
+foreach(part base raft machine wire compression node client kvd bolt certificates etcd_http etcd_native launcher kvctl kvbench)
   file(GLOB sources CONFIGURE_DEPENDS ${part}/*.cc)
   if(sources)
     kvbus_test(unit_${part} SOURCES ${sources} LINKS kvbus_${part} ${unit_${part}_bed}

@@ -14,7 +14,8 @@ from harness.ports import reserve_ports
 from security.namespaces import can_make_namespaces
 
 NAME, ADDRESS = "m0.etcd", "127.0.0.1"
-HOSTS_FILE = f"{ADDRESS} localhost {NAME} pod.peers.svc.test\n"
+LONG_NAME = "pod.peers.svc.test"
+HOSTS_FILE = f"{ADDRESS} localhost {NAME} {LONG_NAME}\n"
 NAMES = f"subjectAltName=DNS:{NAME},IP:{ADDRESS}"
 CA = "basicConstraints=critical,CA:TRUE\nkeyUsage=keyCertSign"
 P256 = "ec -pkeyopt ec_paramgen_curve:P-256"
@@ -63,6 +64,8 @@ TABLE = {
     "address as a DNS name": named(f"DNS:{ADDRESS}", {CLIENT, PEER}, ADDRESS),
     "upper case": named("DNS:M0.ETCD", EVERYWHERE),
     "wildcard above one label": named("DNS:*.etcd", EVERYWHERE),
+    "wildcard above one label of many": named("DNS:*.peers.svc.test", EVERYWHERE, LONG_NAME),
+    "wildcard above two labels": named("DNS:*.svc.test", {CLIENT, PEER}, LONG_NAME),
     "wildcard far above the reverse name": named("DNS:*.svc.test", {CLIENT, PEER}),
     "wildcard of another domain": named("DNS:*.other", {CLIENT}),
     "partial wildcard": named("DNS:m*.etcd", {CLIENT}),
@@ -193,7 +196,7 @@ class TableCase(MemberCase):
                         return False
 
     def accepted_by_member(self, program):
-        listeners = {host: self.listen() for host in (NAME, ADDRESS)}
+        listeners = {host: self.listen() for host in (NAME, LONG_NAME, ADDRESS)}
         others = ",".join(f"other{number}=https://{host}:{each.getsockname()[1]}" for number, (host, each) in enumerate(listeners.items()))
         self.start_server(program, f"--initial-cluster=m1=https://{ADDRESS}:{self.port_of('m1') + 1},{others}", ready="")
         return {name for name, case in TABLE.items() if self.is_trusted_by_next_caller(listeners[case.host], name)}
