@@ -16,12 +16,16 @@ USERS = READERS | {"other-prefix"}
 ALL = USERS | {"anonymous", "unknown", "revoked"}
 KEY, ELECTION = dict(key=b"app/k"), dict(name=b"app/election")
 LEADER = dict(leader=dict(ELECTION, key=b"app/election/9", rev=1, lease=7))
+INSIDE, BEYOND = dict(KEY, range_end=b"app/l"), dict(KEY, range_end=b"b")  # The permissions end between the two.
 
 # Who may make each request. Lease 7 holds app/k.
 MATRIX = [
     (READERS, KEY, "Range RangeStream"), (WRITERS, KEY, "Put DeleteRange Unlock"), (READERS, dict(create_request=KEY), "Watch"),
     (WRITERS, dict(failure=[dict(request_txn=dict(success=[dict(request_put=KEY)]))]), "Txn"),
     (READERS, dict(compare=[KEY]), "Txn"), (READERS, dict(success=[dict(request_range=dict(KEY, serializable=True))]), "Txn"),
+    (READERS, INSIDE, "Range RangeStream"), (WRITERS, INSIDE, "DeleteRange"), (READERS, dict(create_request=INSIDE), "Watch"),
+    (ROOT, BEYOND, "Range RangeStream DeleteRange"), (ROOT, dict(BEYOND, sort_target="VALUE"), "Range"), (ROOT, dict(create_request=BEYOND), "Watch"),
+    (ROOT, dict(compare=[BEYOND]), "Txn"), (ROOT, dict(success=[dict(request_range=BEYOND)]), "Txn"),
     (USERS, {}, "Txn LeaseRevoke LeaseTimeToLive LeaseKeepAlive"), (ROOT, dict(revision=1), "Compact"),
     (USERS, dict(TTL=600), "LeaseGrant"), (WRITERS, dict(ID=7), "LeaseRevoke LeaseKeepAlive"), (USERS, dict(ID=7), "LeaseTimeToLive"),
     (READERS, dict(ID=7, keys=True), "LeaseTimeToLive"), (READERS, {}, "LeaseLeases"),

@@ -118,6 +118,53 @@ TEST_F(AccessMatrix, HoldsForEveryRequestType) {
     }
 }
 
+// The first key of a range is not enough, and neither are both of its ends.
+TEST_F(AccessMatrix, ARangeNeedsThePermissionForAllOfItsKeys) {
+    using namespace machine;
+    using namespace std::string_view_literals;
+    change({.kind = grant_permission, .role = "app", .permission = {Access::read_write, "b/", "b0"}});
+    for (const auto& [key, end, is_permitted] : {std::tuple{"app/"sv, "app0"sv, true},
+                                                 {"app/k", "app1", false},
+                                                 {"app/k", KeySpan::open_end, false},
+                                                 {"app/k", "b/k", false},
+                                                 {"app", "app/k", false}}) {
+        const RangeQuery range{key, end};
+        const std::vector<AccessCase> requests{
+            {readers, wire::RangeRequest{range}},
+            {readers, wire::RangeRequest{range, true}},
+            {readers, wire::RangeRequest{{.key = key, .range_end = end, .revision = Revision{1}}}},
+            {readers, wire::RangeRequest{{.key = key, .range_end = end, .count_only = true}}},
+            {readers, wire::WatchRequest{key, end}},
+            {readers, wire::DiskHistoryRequest{std::string(key), std::string(end)}},
+            {readers, without_session(machine::Txn{{{key, end}}, {}, {}})},
+            {readers, without_session(machine::Txn{{}, {{range}}, {}, true})},
+            {readers, without_session(machine::Txn{{}, {}, {{machine::Txn{{}, {{range}}, {}}}}})},
+            {writers, without_session(machine::Txn{{}, {{Put{"app/other", "v"}}, {range}}, {}})},
+            {writers, without_session(machine::Txn{{}, {{Delete{key, end}}}, {}})},
+            {writers, without_session(Delete{key, end})}};
+        for (std::size_t row = 0; row < requests.size(); ++row)
+            EXPECT_EQ(callers_allowed(requests[row].request), is_permitted ? requests[row].allowed : "r")
+                << "request " << row << ", from " << key << " to " << end;
+    }
+}
+
+TEST_F(AccessMatrix, APermissionForOneKeyDoesNotCoverItsPrefix) {
+    add_caller('k', {Access::read_write, "app/k", ""});
+    ASSERT_EQ(write('k', machine::LeaseGrant{guarded_lease, std::chrono::hours{1}}), Code::ok);
+    ASSERT_EQ(write('k', machine::Put{"app/k", "v"}), Code::ok);
+    EXPECT_EQ(code_of(ask('k', wire::UsageRequest{"app/k"})), Code::permission_denied);
+    EXPECT_EQ(write('k', machine::Campaign{"app/k", "", guarded_lease}), Code::permission_denied);
+}
+
+TEST_F(AccessMatrix, AWaitingWatchEndsWhenAPartOfItsRangeIsRevoked) {
+    const Permission rest{Access::read, "app0", "b"};
+    change({.kind = grant_permission, .role = "app", .permission = rest});
+    send('a', wire::WatchRequest{"app/", "b", Revision{2}});
+    ASSERT_TRUE(replies_to('a').empty());
+    change({.kind = revoke_permission, .role = "app", .permission = rest});
+    EXPECT_EQ(code_of(replies_to('a').at(0)), Code::permission_denied);
+}
+
 TEST_F(AccessMatrix, ARefusedKeepAliveDoesNotRenewADelegatedLease) {
     using std::chrono::seconds;
     ASSERT_EQ(write('a', machine::LeaseGrant{guarded_lease, seconds{3}}), Code::ok);
