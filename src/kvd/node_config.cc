@@ -106,7 +106,7 @@ std::string plain_url(const Config& config) {
 
 }  // namespace
 
-node::Config node_config(const Config& config, const wire::Identity& identity, const Process& process) {
+node::Config node_config(const Config& config, const wire::Identity& identity) {
     node::Config node;
     node.cluster = identity.cluster;
     node.self = identity.node;
@@ -145,18 +145,7 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.replaced_keys = config.replaced_keys;
     node.plain_url = plain_url(config);
     node.etcd_urls = config.advertise_etcd;
-    if (config.audit != AuditLevel::off)
-        node.audit = [process](const node::AuditRecord& record) { process.audit.write(record); };
     node.audits_writes = config.audit == AuditLevel::writes;
-    node.add_process_figures = [process, is_open = !open_port_of(config).empty()](wire::NodeStatus& status) {
-        add_process_figures(status, process);
-        status.is_open_to_network = is_open;
-    };
-    if (process.archive != nullptr)
-        node.archive = [process](const raft::Entry& entry, std::uint64_t state_hash) {
-            process.archive->add(entry, state_hash);
-        };
-    process.history.connect(node, config);
     node.raft.self = identity.node;
     node.raft.heartbeat_interval = config.heartbeat_interval;
     node.raft.election_timeout_min = config.election_timeout;
@@ -167,6 +156,22 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.raft.campaigns_after_restart = true;
     node.raft.is_witness = config.is_witness;
     node.raft.seed = random_seed();
+    return node;
+}
+
+node::Config node_config(const Config& config, const wire::Identity& identity, const Process& process) {
+    node::Config node = node_config(config, identity);
+    if (config.audit != AuditLevel::off)
+        node.audit = [process](const node::AuditRecord& record) { process.audit.write(record); };
+    node.add_process_figures = [process, is_open = !open_port_of(config).empty()](wire::NodeStatus& status) {
+        add_process_figures(status, process);
+        status.is_open_to_network = is_open;
+    };
+    if (process.archive != nullptr)
+        node.archive = [process](const raft::Entry& entry, std::uint64_t state_hash) {
+            process.archive->add(entry, state_hash);
+        };
+    process.history.connect(node, config);
     return node;
 }
 

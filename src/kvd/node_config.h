@@ -23,6 +23,8 @@ struct Process {
     std::string filesystem_warning;
 };
 
+// The part that follows from the settings alone.
+[[nodiscard]] node::Config node_config(const Config& config, const wire::Identity& identity);
 [[nodiscard]] node::Config node_config(const Config& config, const wire::Identity& identity,
                                        const Process& process);
 

@@ -14,6 +14,14 @@ constexpr std::uint64_t disk_bytes_per_history_byte = 10;
 
 }  // namespace
 
+storage::HistoryBounds history_bounds(const Config& config, std::uint64_t disk_bytes) {
+    const DiskHistorySettings& settings = config.disk_history;
+    return {.age_max = settings.age_max,
+            .bytes_max = settings.bytes_max.value_or(
+                std::min(history_bytes_default, disk_bytes / disk_bytes_per_history_byte)),
+            .disk_free_min = config.disk_free_bytes_min};  // Until the node's first turn.
+}
+
 // The data directory is locked by now.
 void HostedHistory::will_replay(machine::Machine& machine) {
     KV_CHECK(!thread_, "startup applies an entry after start()");
@@ -37,8 +45,8 @@ void HostedHistory::start(const Config& config, machine::Machine& machine, bool 
             ready = files->erase(Revision{std::max<std::uint64_t>(machine.compacted().value, 1) + 1});
         if (ready && is_new) ready = files->set_mark({});
         std::error_code unknown;
-        disk_bytes_ = std::filesystem::space(dir_, unknown).capacity;
-        if (ready) thread_ = std::make_unique<storage::HistoryThread>(std::move(*files), bounds(config));
+        const auto bounds = history_bounds(config, std::filesystem::space(dir_, unknown).capacity);
+        if (ready) thread_ = std::make_unique<storage::HistoryThread>(std::move(*files), bounds);
         if (!ready) log_warn("the member runs without its history on disk: " + ready.error().message);
     }
     records_ = records_ && thread_;
@@ -68,14 +76,6 @@ void HostedHistory::add_figures(wire::NodeStatus& status) const {
 bool HostedHistory::exists() const {
     std::error_code unknown;
     return std::filesystem::exists(dir_, unknown);
-}
-
-storage::HistoryBounds HostedHistory::bounds(const Config& config) const {
-    const DiskHistorySettings& settings = config.disk_history;
-    return {.age_max = settings.age_max,
-            .bytes_max = settings.bytes_max.value_or(
-                std::min(history_bytes_default, disk_bytes_ / disk_bytes_per_history_byte)),
-            .disk_free_min = config.disk_free_bytes_min};  // Until the node's first turn.
 }
 
 }  // namespace kvbus::kvd

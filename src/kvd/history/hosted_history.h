@@ -11,6 +11,9 @@
 
 namespace kvbus::kvd {
 
+// `disk_bytes` is the capacity of the data directory's filesystem.
+[[nodiscard]] storage::HistoryBounds history_bounds(const Config& config, std::uint64_t disk_bytes);
+
 class HostedHistory {
   public:
     explicit HostedHistory(const Config& config) : dir_(config.data_dir / "history") {}
@@ -27,13 +30,11 @@ class HostedHistory {
 
   private:
     [[nodiscard]] bool exists() const;
-    [[nodiscard]] storage::HistoryBounds bounds(const Config& config) const;
 
     const std::filesystem::path dir_;
     std::optional<Result<storage::HistoryFiles>> files_;  // Until start().
     bool has_looked_ = false;
     bool records_ = false;
-    std::uint64_t disk_bytes_ = 0;
     std::unique_ptr<storage::HistoryThread> thread_;
 };
 

@@ -1,8 +1,9 @@
-"""A wrong clock destroys no history, and makes --at choose no wrong revision."""
+"""The history expires at its age. A wrong clock destroys no history, and makes --at choose no wrong revision."""
 import time
 from datetime import datetime, timezone
 
 from harness.clock import CLOCK, clock_variable, set_clock
+from harness.cluster import wait_for
 from undo.fixture import THREE, HistoryCase
 
 DAY_SECONDS = 86_400
@@ -11,6 +12,22 @@ DAY_SECONDS = 86_400
 class WrongClock(HistoryCase):
     def run_member(self, name, *flags, wait=True):
         return super().run_member(name, *flags, wait=wait, prefix=["env", f"LD_PRELOAD={CLOCK}", clock_variable(self)])
+
+    def test_by_default_a_change_stays_for_a_week(self):
+        self.bootstrap(["m1"])
+        self.use("m1")
+        self.sh("kvctl put a precious; kvctl del a; kvctl get a --at 1ms")
+        self.compact()
+
+        def value_after(seconds):
+            """Old files are removed before a block is stored, and a read by time waits for that block."""
+            set_clock(self, "m1", seconds)
+            self.attempt("kvctl put tick tock; kvctl get tick --at 1ms")
+            return self.attempt("kvctl get a --rev 2 --print-value-only").stdout
+        self.assertEqual(value_after(7 * DAY_SECONDS - 600), b"precious\n")
+        self.assertNotIn("beyond its age", self.log("m1"))
+        wait_for(lambda: not value_after(7 * DAY_SECONDS), self.logs)
+        self.says("kvctl get a --rev 2", 4, "in no member's history on disk")
 
     def test_a_jump_of_a_year_expires_nothing(self):
         self.bootstrap(["m1"])

@@ -2,6 +2,7 @@
 
 #include "base/random.h"
 #include "base/text.h"
+#include "kvctl/offsite/upload/uploader.h"
 #include "unit/kvctl/offsite_checks.h"
 
 namespace kvbus::kvctl::offsite {
@@ -12,6 +13,11 @@ using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using ::testing::Not;
 using ::testing::Pair;
+
+TEST(OffsiteCopy, ByDefaultLagsByTenSecondsAndReachesBackAMonth) {
+    EXPECT_EQ(UploadOptions{}.interval, std::chrono::seconds{10});
+    EXPECT_EQ(UploadOptions{}.keep, std::chrono::days{30});
+}
 
 TEST(AgeFiles, EachRecipientReadsEveryLengthAndNobodyElse) {
     const std::array identities{age::new_identity(), age::new_identity(), age::new_identity()};
