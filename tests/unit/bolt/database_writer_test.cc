@@ -5,16 +5,20 @@
 #include <string>
 #include <vector>
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
 #include "base/random.h"
 #include "bolt/etcd/snapshot.h"
 #include "machine/views/pins.h"
+#include "wire/big_endian.h"
 
 namespace kvbus::bolt {
 namespace {
 
 using machine::without_session;
+using testing::ElementsAre;
+using testing::IsEmpty;
+using testing::Pair;
 
 class Database : public testing::Test {
   protected:
@@ -53,6 +57,25 @@ class Database : public testing::Test {
         return keys;
     }
 
+    std::vector<std::pair<std::string, std::string>> items_in(std::string_view bucket) {
+        const std::string file = whole_file();
+        std::vector<std::pair<std::string, std::string>> items;
+        const auto visit = [&](std::string_view key, std::string_view value) {
+            items.emplace_back(key, value);
+            return Result<void>{};
+        };
+        EXPECT_TRUE(Reader::open(file)->for_each_in(bucket, visit).ok());
+        return items;
+    }
+
+    // etcd's form of a revision.
+    static std::string position(std::uint64_t main, std::uint64_t sub) {
+        std::string bytes(17, '_');
+        wire::store_big_endian(bytes.data(), main);
+        wire::store_big_endian(bytes.data() + 9, sub);
+        return bytes;
+    }
+
     [[nodiscard]] std::map<std::string, KeyValue> present_keys() const {
         std::map<std::string, KeyValue> keys;
         for (const machine::Record& record : machine_.range({"k", "l"}).records)
@@ -88,6 +111,40 @@ TEST_F(Database, HasOneMomentThroughWritesCompactionsAndDefragmentation) {
         machine_.defragment(UINT32_MAX);
         EXPECT_EQ(machine_.pins().kept_bytes() + machine_.hole_bytes(), 0U);
     }
+}
+
+// etcd panics at two records with one position.
+TEST_F(Database, NumbersTheChangesOfOneRevisionAndMarksDeletions) {
+    using machine::Put;
+    machine_.apply(
+        without_session(machine::Txn{{}, {{Put{"k1", "v"}}, {Put{"k2", "v"}}, {Put{"k3", "v"}}}, {}}));
+    machine_.apply(without_session(machine::Delete{"k1", "k3"}));
+    machine_.apply(without_session(Put{"k1", "v"}));
+    std::vector<std::string> positions;
+    for (const auto& [key, value] : items_in("key"))
+        positions.push_back(key);
+    EXPECT_THAT(positions, ElementsAre(position(2, 0), position(2, 1), position(2, 2), position(3, 0) + 't',
+                                       position(3, 1) + 't', position(4, 0)));
+}
+
+// Without these, etcd answers a read of a compacted revision with no key and no error.
+TEST_F(Database, NamesTheCompactedRevision) {
+    for (const char* value : {"a", "b", "c"})
+        machine_.apply(without_session(machine::Put{"k", value}));
+    EXPECT_THAT(items_in("meta"), IsEmpty());
+    machine_.apply(without_session(machine::Compact{Revision{3}}));
+    EXPECT_THAT(items_in("meta"), ElementsAre(Pair("finishedCompactRev", position(3, 0)),
+                                              Pair("scheduledCompactRev", position(3, 0))));
+}
+
+TEST_F(Database, KeepsItsRevisionWhenTheLastChangeIsCompactedAway) {
+    machine_.apply(without_session(machine::Put{"k", "v"}));
+    machine_.apply(without_session(machine::Delete{"k", {}}));
+    machine_.apply(without_session(machine::Compact{Revision{3}}));
+    machine_.advance({});
+    const auto items = items_in("key");
+    ASSERT_FALSE(items.empty());
+    EXPECT_THAT(items.back().first, testing::StartsWith(position(3, 0)));
 }
 
 TEST_F(Database, MergesItsRunsOfOldRecords) {
