@@ -1,6 +1,7 @@
 #include "grpc/connection.h"
 
 #include <array>
+#include <cerrno>
 #include <map>
 #include <utility>
 #include <vector>
@@ -64,6 +65,17 @@ Error error_of(const OpenCall& call) {
         code = Code::unauthenticated;
     if (says("has been compacted")) code = Code::compacted;
     return {code, call.status_text};
+}
+
+// A firewall may answer the acknowledgement of a FIN with a reset, which does not undo that orderly end.
+// Linux reports a reset after a FIN as EPIPE, and any other as ECONNRESET.
+IdleState idle_state_of(const Transport& transport) {
+    const IdleState state = transport.state();
+    if (state != IdleState::broken) return state;
+    int error = 0;
+    socklen_t size = sizeof error;
+    getsockopt(transport.fd(), SOL_SOCKET, SO_ERROR, &error, &size);
+    return error == EPIPE ? IdleState::closed_by_server : IdleState::broken;
 }
 
 nghttp2_nv field_of(std::string_view name, std::string_view value) {
@@ -236,13 +248,16 @@ Result<std::optional<std::string>> Connection::next(CallId id, Instant deadline)
 }
 
 IdleState Connection::poll_idle() {
-    if (state_->transport.state() == IdleState::closed_by_server) return IdleState::closed_by_server;
+    if (idle_state_of(state_->transport) == IdleState::closed_by_server) return IdleState::closed_by_server;
     Result<bool> has_arrived = true;
     while (has_arrived && *has_arrived)
         has_arrived = state_->receive();
     if (nghttp2_session_want_read(state_->session.get()) == 0) return IdleState::closed_by_server;
     if (has_arrived) (void)state_->send();
-    return state_->transport.state();
+    // A delayed acknowledgement could meet a firewall that has begun meanwhile, and draw its reset.
+    const int on = 1;
+    setsockopt(state_->transport.fd(), IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on);
+    return idle_state_of(state_->transport);
 }
 
 void Connection::poll_for(PollSet& polled) const {

@@ -24,6 +24,8 @@ constexpr Duration settling_time = std::chrono::milliseconds{500};
 }  // namespace
 
 Result<void> EtcdStop::await(EtcdMembers& etcd, Revision revision) {
+    // A connection that a firewall has reset cannot be replaced once its member has stopped.
+    if (Result<void> renewed = etcd.renew_idle_connections(); !renewed) return renewed;
     if (options_->stop_command.empty()) {
         log_info("stop all members of etcd now");
     } else if (Result<void> started = start_command(); !started) {
@@ -32,13 +34,16 @@ Result<void> EtcdStop::await(EtcdMembers& etcd, Revision revision) {
     has_begun_ = true;
     LogGate gate(waiting_log_interval);
     (void)gate.pass(monotonic_now());
-    Instant stopped_since = never, failed_since = never;
+    Instant stopped_since = never, failed_since = never, unprovable_since = never;
     for (const Instant deadline = monotonic_now() + options_->timeout;;) {
         const Instant asked = monotonic_now();
         const std::optional<int> status = command_status(WNOHANG);
         if (status.value_or(0) != 0) failed_since = std::min(failed_since, asked);
         Result<std::string> running = etcd.running(revision);
         if (!running) return running.error();
+        // After the command, only a restart of that member would bring a new connection to close.
+        const std::string unprovable = command_ != 0 && status == 0 ? etcd.without_proof() : "";
+        unprovable_since = unprovable.empty() ? never : std::min(unprovable_since, asked);
         if (running->empty() && status != 0 && !options_->assumed_stopped.empty())
             *running = "--assume-stopped counts only once the command has succeeded";
         if (running->empty()) {
@@ -49,6 +54,11 @@ Result<void> EtcdStop::await(EtcdMembers& etcd, Revision revision) {
                 log_warn("etcd seemed to have stopped, but " + *running + "; does a supervisor restart it?");
             if (asked - settling_time >= failed_since)
                 return Error{Code::io, "the command of --stop-etcd has failed: " + *running};
+            if (asked - settling_time >= unprovable_since)
+                return Error{
+                    Code::connection,
+                    "the stop of " + unprovable +
+                        " cannot be proved, since its connections were reset, possibly by a firewall"};
             if (asked > deadline)
                 return Error{Code::timeout, "etcd was not stopped within --timeout: " + *running};
             if (gate.pass(monotonic_now())) log_info("waiting for etcd to stop: " + *running);

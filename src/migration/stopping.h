@@ -15,7 +15,8 @@ class EtcdStop {
     explicit EtcdStop(const Options& options) : options_(&options) {}
 
     // Starts the command of --stop-etcd, if there is one. etcd is fenced at this revision.
-    // Errors: those of EtcdMembers::running(), timeout, io (the command has failed).
+    // Errors: those of EtcdMembers::running(), timeout, io (the command has failed), connection (no proof is
+    // possible).
     [[nodiscard]] Result<void> await(EtcdMembers& etcd, Revision revision);
     // Whether members may have been stopped, by the command or by the operator.
     [[nodiscard]] bool has_begun() const { return has_begun_; }

@@ -150,6 +150,43 @@ Result<void> EtcdMembers::check_unchanged(Source& connection) const {
     return {};
 }
 
+void EtcdMembers::Endpoint::poll_idle() {
+    if (!idle) return;
+    const grpc::IdleState state = idle->connection().poll_idle();
+    has_closed_idle = state == grpc::IdleState::closed_by_server;
+    if (state != grpc::IdleState::open) idle.reset();
+}
+
+// A member that has outlived its idle connection, or was restarted, has to close a new one.
+Result<void> EtcdMembers::renew_idle(Endpoint& endpoint) const {
+    if (endpoint.idle) return {};
+    Result<Endpoint> renewed = connect(endpoint.url);
+    if (!renewed && renewed.error().code == Code::closed) return renewed.error();
+    if (renewed && renewed->member == endpoint.member) endpoint.idle = std::move(renewed->idle);
+    return {};
+}
+
+Result<void> EtcdMembers::renew_idle_connections() {
+    const auto renew = [&](Member& member) -> Result<void> {
+        for (Endpoint& endpoint : member.endpoints) {
+            endpoint.poll_idle();
+            if (Result<void> renewed = renew_idle(endpoint); !renewed) return renewed;
+        }
+        return {};
+    };
+    for (const Result<void>& renewed : in_parallel(members_, renew))
+        if (!renewed) return renewed;
+    return {};
+}
+
+std::string EtcdMembers::without_proof() const {
+    const auto can_prove = [](const Endpoint& endpoint) { return endpoint.idle || endpoint.has_closed_idle; };
+    for (const Member& member : members_)
+        if (!member.is_assumed_stopped && std::ranges::none_of(member.endpoints, can_prove))
+            return label_of(member.listed);
+    return {};
+}
+
 Result<pb::StatusReply> EtcdMembers::poll_status(Endpoint& endpoint) const {
     if (!endpoint.polled) {
         Result<Source> connection = source_->connect_to(endpoint.url, endpoint.timeout);
@@ -165,11 +202,7 @@ Result<pb::StatusReply> EtcdMembers::poll_status(Endpoint& endpoint) const {
 }
 
 Result<bool> EtcdMembers::answers(Endpoint& endpoint, Revision revision) const {
-    if (endpoint.idle) {
-        const grpc::IdleState state = endpoint.idle->connection().poll_idle();
-        endpoint.has_closed_idle = state == grpc::IdleState::closed_by_server;
-        if (state != grpc::IdleState::open) endpoint.idle.reset();
-    }
+    endpoint.poll_idle();
     const Result<pb::StatusReply> status = poll_status(endpoint);
     if (!status) {
         if (status.error().code == Code::closed || status.error().code == Code::compare_failed)
@@ -183,11 +216,7 @@ Result<bool> EtcdMembers::answers(Endpoint& endpoint, Revision revision) const {
         return Error{Code::compare_failed,
                      "etcd takes writes again, since its alarm was disarmed during the cutover"};
     endpoint.has_reported_fence = is_fenced;
-    if (endpoint.idle) return true;
-    // The member has outlived its idle connection, or was restarted, so it has to close a new one.
-    Result<Endpoint> renewed = connect(endpoint.url);
-    if (!renewed && renewed.error().code == Code::closed) return renewed.error();
-    if (renewed && renewed->member == endpoint.member) endpoint.idle = std::move(renewed->idle);
+    if (Result<void> renewed = renew_idle(endpoint); !renewed) return renewed.error();
     return true;
 }
 

@@ -22,9 +22,13 @@ class EtcdMembers {
 
     // Errors: also compare_failed, if this connection's member knows of a new member or peer URL.
     [[nodiscard]] Result<void> check_unchanged(Source& connection) const;
+    // Replaces the idle connections that have ended, while the members still run. Errors: closed.
+    [[nodiscard]] Result<void> renew_idle_connections();
     // Names the members that may still run, with the reasons; empty if all have stopped. etcd is fenced at
     // this revision. Errors: compare_failed (etcd takes writes, or has other members), closed.
     [[nodiscard]] Result<std::string> running(Revision revision);
+    // Names a member whose idle connections were all reset, so that none can prove its stop; or is empty.
+    [[nodiscard]] std::string without_proof() const;
     // Call it after all members have stopped. Errors: in_use, closed.
     [[nodiscard]] Result<void> check_not_restarted() const;
 
@@ -37,6 +41,8 @@ class EtcdMembers {
         bool has_closed_idle = false;
         std::optional<Source> polled{};
         bool has_reported_fence = false;
+
+        void poll_idle();
     };
     struct Member {
         pb::Member listed;
@@ -50,6 +56,7 @@ class EtcdMembers {
     [[nodiscard]] Result<void> find_endpoints(std::vector<EtcdUrl> urls);
     [[nodiscard]] static Result<void> find_peer_ports(Member& member);
     [[nodiscard]] Result<void> check_observable() const;
+    [[nodiscard]] Result<void> renew_idle(Endpoint& endpoint) const;
     [[nodiscard]] Result<pb::StatusReply> poll_status(Endpoint& endpoint) const;
     [[nodiscard]] Result<bool> answers(Endpoint& endpoint, Revision revision) const;
     [[nodiscard]] Result<std::string> why_running(Member& member, Revision revision) const;

@@ -86,7 +86,5 @@ class Firewall(MigrationCase):
     def test_rejected_packets(self):
         self.hide_etcd("reject", "m1 has not closed its connections")
 
-    # Bare acknowledgements pass. Linux delays them by 40 ms, so one could reset the idle connection just after
-    # the firewall has begun, or just after etcd's FIN. No proof of the stop would then be left.
     def test_reset_connections(self):
-        self.hide_etcd("tcp flags != ack reject with tcp reset", "m1 has not closed its connections")
+        self.hide_etcd("reject with tcp reset", "m1 has not closed its connections")
