@@ -140,6 +140,11 @@ kvbus_upgrade_tests(older system-upgrade)
 kvbus_upgrade_tests(previous system-previous)
 kvbus_upgrade_tests(recent system-previous)
 kvbus_python_test(recent_rolling_upgrade system-previous -m unittest releases.rolling_test FIXTURES recent_release)
+# CI builds only kvbus-etcd of the last release.
+add_test(NAME build_last_kvbus_etcd COMMAND ${scripts}/build_older.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR} kvbus-etcd)
+set_tests_properties(build_last_kvbus_etcd PROPERTIES LABELS system-upgrade FIXTURES_SETUP last_kvbus_etcd RUN_SERIAL ON
+                     SKIP_RETURN_CODE 77 TIMEOUT 3600 ENVIRONMENT KVBUS_TEST_RELEASE=first_witness)
+kvbus_python_test(last_release_upgrade system-upgrade -m unittest releases.last_release_test FIXTURES last_kvbus_etcd)
 kvbus_build_release(soaked system-previous)
 kvbus_python_test(soaked_upgrade system-previous -m unittest releases.soak_test FIXTURES etcd soaked_release)
 kvbus_python_test(older_backups system-upgrade -m unittest releases.backups_test.Oldest FIXTURES older_release)

@@ -15,7 +15,7 @@ shard core default 'unit scenario storage bus admin etcd system-core' \
     'unit, scenario, storage and bus tests; kvd and kvbus-etcd with crashes, stops and restores'
 shard system ci 'system cost tooling' 'the other quick system tests'
 shard simulator ci 'sim oracle linearizability' 'the simulator on fixed seeds, the reference model and the history checker'
-shard upgrade ci 'system-upgrade' 'a rolling upgrade from the oldest release'
+shard upgrade ci 'system-upgrade' 'rolling upgrades from the oldest release, and of kvbus-etcd from the last one'
 shard asan_member ci '' 'whole members of kvbus-etcd under AddressSanitizer'
 shard lint ci '' 'formatting, linters, type checks, and that every test has a tier'
 shard slow full 'system-slow examples sim-self lab' 'the slow system tests, the examples, the tests of the simulator itself, and the sandbox'

@@ -3,7 +3,8 @@
 # With KVBUS_TEST_RELEASE=previous it builds release 0.12.5 instead, into BUILD/previous; `recent` is
 # release 0.18.1, `soaked` release 0.23.1, and `first_witness` release 0.28.5.
 # Each may be a link to a checkout that is already built.
-# Usage: build_older.sh SOURCE BUILD. Exits 77 (skipped) without the history.
+# Usage: build_older.sh SOURCE BUILD [PROGRAM]. With PROGRAM, it builds only that one.
+# Exits 77 (skipped) without the history.
 set -eu
 launcher=''
 case ${KVBUS_TEST_RELEASE:=older} in
@@ -14,10 +15,12 @@ case ${KVBUS_TEST_RELEASE:=older} in
     first_witness) commit=00f47e9b gateway=kvetcd launcher=kvbus-etcd ;;
 esac
 source=$1 build=$2
+programs="kvd kvctl $gateway $launcher" library=kvbus
+[ $# -lt 3 ] || programs=$3 library=''
 
 older=$build/$KVBUS_TEST_RELEASE
 is_built() {
-    for program in kvd kvctl $gateway $launcher; do
+    for program in $programs; do
         [ -x "$older/build/bin/$program" ] || return 1
     done
 }
@@ -32,13 +35,14 @@ if ! is_built; then
     ( # The paths are mapped as in CMakeLists.txt, so that checkouts share ccache's results.
         # The tests ask little speed of this release, and -Og takes two fifths less time to compile.
         # At that level, Debian 13's httplib.h leaves a call into libcrypto, which the oldest release does not link.
+        # shellcheck disable=SC2086 # one word for each target
         cd "$older" &&
             CXXFLAGS="-Og -w -DXXH_NO_INLINE_HINTS '-fdebug-prefix-map=$PWD=.' '-fmacro-prefix-map=$PWD/='" \
                 cmake --preset release -DCMAKE_BUILD_TYPE=None -DCMAKE_CXX_STANDARD_LIBRARIES=-lcrypto &&
-            CCACHE_BASEDIR=$PWD cmake --build build --target kvd kvctl kvbus ${gateway:+"$gateway"} ${launcher:+"$launcher"}
+            CCACHE_BASEDIR=$PWD cmake --build build --target $programs $library
     ) >"$older.log" 2>&1 || {
         tail -n 30 "$older.log"
         exit 1
     }
 fi
-[ -f "$older/build/src/client/libkvbus.a" ] || cmake --build "$older/build" --target kvbus >>"$older.log"
+[ -z "$library" ] || [ -f "$older/build/src/client/libkvbus.a" ] || cmake --build "$older/build" --target kvbus >>"$older.log"

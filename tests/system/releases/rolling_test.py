@@ -14,11 +14,13 @@ PAUSE_SECONDS = 0.02
 
 
 class Rolling:
+    release = "recent"  # of build_older.sh
+
     def setUp(self):
-        if not OLD_KVD.exists():
-            self.skipTest("release 0.18.1 is not built; ctest -R build_recent_release builds it")
+        self.kvd = self.old_kvd = BUILD / self.release / "build/bin/kvd"
+        if not self.kvd.with_name("kvbus-etcd").exists():
+            self.skipTest(f"the old release is not built; ctest -R build_{self.release}_release builds it")
         super().setUp()
-        self.kvd = OLD_KVD
         self.found_cluster(3)
         self.clients = {name: self.client(name) for name in self.ports}
         self.written, self.watched = ({name: [] for name in self.ports} for _ in range(2))
@@ -102,7 +104,7 @@ class Rolling:
         self.check_clients()
 
         # Each release leads the other, and the old one reads what the new one wrote as the leader.
-        for kvd in (KVD, OLD_KVD, KVD):
+        for kvd in (KVD, self.old_kvd, KVD):
             for name in ("n1", "n2"):
                 self.switch(name, kvd)
                 self.lead(name)
