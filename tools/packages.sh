@@ -10,7 +10,7 @@ libraries=(
 packages_to_build=(build-essential cmake ninja-build ccache pkg-config file protobuf-compiler python3 "${libraries[@]}")
 packages_to_test=("${packages_to_build[@]}" libgtest-dev libgmock-dev python3-zmq python3-msgpack)
 packages_of_system_tests=(valgrind jq tmux iproute2 nftables tcpdump openssl curl age procps python3-grpcio python3-protobuf python3-websocket)
-packages_of_older_release=(git libcpp-httplib-dev)
+packages_of_older_release=(git libcpp-httplib-dev libmicrohttpd-dev)
 packages_of_etcds_tests=(golang-go golang-etcd-server-dev curl iproute2)
 packages_to_bundle=(patchelf umoci skopeo)
 packages_to_compare=(etcd-server etcd-client) # by one test, which does without when it must
@@ -22,7 +22,7 @@ declare -A proof_of=(
     [libfmt-dev]='header fmt/format.h' [libtomlplusplus-dev]='header toml++/toml.h'
     [libabsl-dev]='header absl/container/btree_map.h' [robin-map-dev]='header tsl/robin_map.h'
     [libxxhash-dev]='header xxhash.h' [libsystemd-dev]='header systemd/sd-daemon.h'
-    [nlohmann-json3-dev]='header nlohmann/json.hpp'
+    [libmicrohttpd-dev]='header microhttpd.h' [nlohmann-json3-dev]='header nlohmann/json.hpp'
     [libedit-dev]='header histedit.h' [libisal-dev]='header isa-l/crc.h' [libsodium-dev]='header sodium.h'
     [libzstd-dev]='header zstd.h' [libcurl4-openssl-dev]='header curl/curl.h'
     [libnghttp2-dev]='header nghttp2/nghttp2.h' [libssl-dev]='header openssl/ssl.h' [libyaml-dev]='header yaml.h'

@@ -63,11 +63,11 @@ shard_system() { release_tests system "${packages_of_system_tests[@]}"; }
 shard_simulator() { release_tests simulator; }
 shard_packaging() { release_tests packaging "${packages_to_bundle[@]}" git lintian man-db abigail-tools systemd; }
 shard_upgrade() { release_tests upgrade "${packages_of_older_release[@]}" "${packages_of_system_tests[@]}"; }
-shard_previous() { release_tests previous git "${packages_of_system_tests[@]}"; }
+shard_previous() { release_tests previous "${packages_of_older_release[@]}" "${packages_of_system_tests[@]}"; }
 shard_differential() { release_tests differential "${packages_of_system_tests[@]}"; }
 shard_deployments() { release_tests deployments python3-yaml golang-go golang-etcd-server-dev "${packages_of_system_tests[@]}"; }
 shard_kubernetes() { release_tests kubernetes python3-yaml chromium chromium-driver python3-selenium "${packages_of_system_tests[@]}"; }
-shard_manual() { release_tests manual git systemd "${packages_to_bundle[@]}" "${packages_of_system_tests[@]}"; }
+shard_manual() { release_tests manual "${packages_of_older_release[@]}" systemd "${packages_to_bundle[@]}" "${packages_of_system_tests[@]}"; }
 shard_embedded() { release_tests embedded git; }
 shard_model() { release_tests model spin; }
 shard_memory() { release_tests memory; }
