@@ -46,8 +46,7 @@ constexpr Setting settings[] = {
     {.name = "advertise-client-urls",
      .field = &Flags::advertise_client_urls,
      .value = "URL,…",
-     .help =
-         "URLs for the member list. A separate kvetcd needs them in the file, so that kvd can publish them",
+     .help = "URLs for the member list; with kvd, set them in the file, so that it can publish them",
      .derived_default = "listen-client-urls"},
     {.name = "listen-metrics-urls",
      .field = &Flags::listen_metrics_urls,
