@@ -9,7 +9,7 @@ namespace kvbus::admin {
 namespace {
 
 constexpr std::size_t head_bytes_max = 16 << 10;
-constexpr std::size_t body_bytes_max = 64 << 10;  // A body is read and discarded before the response.
+constexpr std::size_t body_bytes_max = 64 << 10;  // No page needs a body, so it is dropped.
 
 bool has_argument(const std::string& query, const std::string& name) {
     const std::string arguments = "&" + query + "&";

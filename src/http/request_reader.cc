@@ -34,7 +34,8 @@ std::optional<RequestReader::Outcome> RequestReader::take(std::string_view bytes
     input_.shrink_to_fit();
     if (parser_->is_header_done()) {
         request_.is_too_large = parser_->content_length().value_or(body_bytes_) > options_.body_bytes_max;
-        if (parser_->is_done() || request_.is_too_large) return std::move(request_);
+        const bool is_rest_unwanted = request_.is_too_large || !options_.keeps_body(request_.body);
+        if (parser_->is_done() || is_rest_unwanted) return std::move(request_);
     }
     if (free_bytes() > 0) return std::nullopt;
     return Response{431, "the request's headers exceed " + std::to_string(options_.head_bytes_max >> 10) +

@@ -50,7 +50,7 @@ struct ServerOptions {
     // It also limits a chunk header or trailer. A browser sends the cookies of all other servers on its host.
     std::size_t head_bytes_max = 64 << 10;
     std::size_t body_bytes_max = 0;
-    // Gets the start of a body. Once it returns false, the rest is read but not kept.
+    // Gets the start of a body. Once it returns false, the request is answered, and the rest is dropped.
     std::function<bool(std::string_view)> keeps_body = [](std::string_view) { return true; };
     std::size_t dropped_bytes_max = 64 << 20;  // More input after the response closes the connection.
     Headers headers{};                         // added to every response
