@@ -74,7 +74,7 @@ ROWS = [
     Row("member list", ANYBODY, ", started, m1, http://.*https://", like_etcdctl=True),
     Row("client list", ROOT, "127.0.0.1"),
     Row("client close m1 999999", ROOT, "no connection", (4,)),
-    Row("config", ROOT, "data-dir"),
+    Row("config", ROOT, "listen-peer-urls"),
     Row("defrag", ROOT, "", like_etcdctl=True),
     Row("member add m2 --learner --peer-urls $peer", ROOT, "kvbus-etcd --name m2"),
     Row("member update $(learner) --peer-urls $peer", ROOT, "updated"),

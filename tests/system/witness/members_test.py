@@ -147,7 +147,7 @@ class Settings(KvbusEtcdForm):
         self.env["ETCD_WITNESS"] = "true"
         member = self.run_member("n1", wait=False)
         self.assertGreater(member.wait(PATIENCE), 0)
-        self.assertIn("KVD_WITNESS", self.log("n1"))
+        self.assertIn("KVBUS_WITNESS", self.log("n1"))
 
     def test_initial_witness_counts_only_at_the_first_start(self):
         """The witness has been replaced by one of another name, and only initial-cluster was rewritten."""
