@@ -72,7 +72,7 @@ Result<UploadOptions> options_of(const CopyFlags& flags) {
 // Only a wrong setting ends the command. A store or a cluster that is away may come back.
 Result<void> check_store(const std::string& url, const Interruption& interruption) {
     const Result<std::shared_ptr<Store>> store = open_store(url, [&] { return interruption.signal() != 0; });
-    const Result<void> listed = store ? (*store)->list("", "", [](auto...) { return false; }) : store.error();
+    Result<void> listed = store ? (*store)->list("", "", [](auto...) { return false; }) : store.error();
     if (listed || is_transient(listed.error()) || listed.error().code == Code::closed) return {};
     return listed;
 }
