@@ -1,4 +1,5 @@
 """kvctl at one client URL sees the whole cluster, and keeps its guarantees there."""
+import base64
 import os
 import re
 from pathlib import Path
@@ -120,7 +121,7 @@ class WholeCluster(ClientUrlCase):
         self.run_member("m1", f"--memory-budget={256 if IS_SANITIZED else 128}MiB", f"--archive-dir={self.dir}/archive")
         self.env |= dict(ETCDCTL_ENDPOINTS=self.url(), ETCDCTL_CACERT="ca.crt", ETCDCTL_CERT="root.crt", ETCDCTL_KEY="root.key")
         self.sh("mkdir backups; kvctl snapshot rotate backups --archive archive")
-        self.sh("kvctl import", "".join(f'{{"key_text": "k{n}", "value_text": "{os.urandom(700_000).hex()}"}}' for n in range(12)).encode())
+        self.sh("kvctl import", "".join(f'{{"key_text": "k{n}", "value_text": "{base64.b85encode(os.urandom(1_120_000)).decode()}"}}' for n in range(12)).encode())
         self.assertEqual(self.sh("kvctl get k --prefix | sha1sum"), self.sh("for key in $(kvctl ls); do etcdctl get $key; done | sha1sum"))
         self.sh("kvctl snapshot rotate backups --archive archive")
         self.assertGreater(max(each.stat().st_size for each in (self.dir / "backups").iterdir()), 16_000_000)
