@@ -1,7 +1,7 @@
 # A call from its socket to the state machine: deadlines, overload, interruptions, and who calls.
 add_executable(overload_load overload/load/etcd.cc overload/load/main.cc overload/load/native.cc)
 target_include_directories(overload_load PRIVATE ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(overload_load PRIVATE kvbus_client kvbus_base PkgConfig::NGHTTP2)
+target_link_libraries(overload_load PRIVATE kvbus_client kvbus_net fleet_connections)
 add_dependencies(tests_system overload_load)
 add_dependencies(tests_system-conditions overload_load)
 

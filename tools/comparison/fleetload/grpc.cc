@@ -1,17 +1,10 @@
 // etcd's Put and Range over HTTP/2.
+#include "bolt/etcd/protobuf.h"
 #include "comparison/fleetload/connection.h"
 #include "comparison/fleetload/grpc_session.h"
 
 namespace kvbus::fleet {
 namespace {
-
-void append_protobuf_field(std::string& out, int number, std::string_view bytes) {
-    out += static_cast<char>(number << 3 | 2);
-    std::size_t size = bytes.size();
-    for (; size > 127; size >>= 7)
-        out += static_cast<char>(size | 128);
-    (out += static_cast<char>(size)) += bytes;
-}
 
 class Grpc final : public Connection {
   public:
@@ -23,10 +16,10 @@ class Grpc final : public Connection {
   private:
     std::uint64_t encode(const std::string& key, std::string_view value) override {
         std::string message;
-        append_protobuf_field(message, 1, key);
-        if (!value.empty()) append_protobuf_field(message, 2, value);
-        const auto on_end = [this](int id, bool succeeded) {
-            finish(static_cast<std::uint64_t>(id), succeeded);
+        bolt::append_bytes_field(message, 1, key);
+        if (!value.empty()) bolt::append_bytes_field(message, 2, value);
+        const auto on_end = [this](int id, const std::string& status) {
+            finish(static_cast<std::uint64_t>(id), status == GrpcSession::success);
         };
         return static_cast<std::uint64_t>(session_.start(
             message,

@@ -13,7 +13,6 @@ namespace kvbus::fleet {
 namespace {
 
 constexpr int prefix_bytes = 5;  // Of a message: a byte that says "not compressed", and the length.
-constexpr std::int32_t window_bytes = 64 << 20;
 
 nghttp2_nv header(std::string_view name, std::string_view value) {
     const auto bytes = [](std::string_view text) {
@@ -34,7 +33,7 @@ struct GrpcSession::Callbacks {
     static int on_close(nghttp2_session*, int id, std::uint32_t, void* self);
 };
 
-GrpcSession::GrpcSession() {
+GrpcSession::GrpcSession(std::int32_t stream_window_bytes, std::int32_t connection_window_bytes) {
     nghttp2_session_callbacks* callbacks = nullptr;
     nghttp2_session_callbacks_new(&callbacks);
     nghttp2_session_callbacks_set_on_header_callback(callbacks, Callbacks::on_header);
@@ -42,9 +41,9 @@ GrpcSession::GrpcSession() {
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, Callbacks::on_close);
     nghttp2_session_client_new(&session_, callbacks, this);
     nghttp2_session_callbacks_del(callbacks);
-    const nghttp2_settings_entry window{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, window_bytes};
+    const nghttp2_settings_entry window{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, stream_window_bytes};
     nghttp2_submit_settings(session_, 0, &window, 1);
-    nghttp2_session_set_local_window_size(session_, 0, 0, window_bytes);
+    nghttp2_session_set_local_window_size(session_, 0, 0, connection_window_bytes);
 }
 
 GrpcSession::~GrpcSession() {
@@ -52,19 +51,31 @@ GrpcSession::~GrpcSession() {
 }
 
 int GrpcSession::start(std::string_view request, Call call) {
+    const std::string timeout = call.timeout ? std::to_string(call.timeout->count()) + 'm' : "";
     const std::array head{header(":method", "POST"),
                           header(":scheme", "http"),
                           header(":authority", "localhost"),
                           header(":path", call.path),
                           header("content-type", "application/grpc"),
-                          header("te", "trailers")};
+                          header("te", "trailers"),
+                          header("grpc-timeout", timeout)};
+    const std::size_t fields = call.timeout ? head.size() : head.size() - 1;
     const nghttp2_data_provider body{{}, Callbacks::read_body};
-    const int id = nghttp2_submit_request(session_, nullptr, head.data(), head.size(), &body, nullptr);
+    const int id = nghttp2_submit_request(session_, nullptr, head.data(), fields, &body, nullptr);
     if (id < 0) throw std::runtime_error(nghttp2_strerror(id));
-    std::string& unsent = streams_.emplace(id, Stream{std::move(call)}).first->second.unsent;
-    append_big_endian(unsent, request.size(), prefix_bytes);
-    unsent += request;
+    Stream& stream = streams_.emplace(id, Stream{std::move(call)}).first->second;
+    append_big_endian(stream.unsent, request.size() + stream.call.request_tail.size(), prefix_bytes);
+    stream.unsent += request;
     return id;
+}
+
+void GrpcSession::cancel(int id) {
+    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_CANCEL);
+    streams_.at(id) = {};
+}
+
+std::size_t GrpcSession::streams_max() const {
+    return nghttp2_session_get_remote_settings(session_, NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS);
 }
 
 bool GrpcSession::consume(std::string_view bytes) {
@@ -76,19 +87,27 @@ bool GrpcSession::consume(std::string_view bytes) {
 
 std::string GrpcSession::produce() {
     std::string out;
-    const std::uint8_t* bytes = nullptr;
-    for (ssize_t size = 0; (size = nghttp2_session_mem_send(session_, &bytes)) > 0;)
-        out.append(reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size));
+    produce(out, SIZE_MAX);
     return out;
+}
+
+void GrpcSession::produce(std::string& out, std::size_t bytes_max) {
+    const std::uint8_t* bytes = nullptr;
+    for (ssize_t size = 0; out.size() < bytes_max && (size = nghttp2_session_mem_send(session_, &bytes)) > 0;)
+        out.append(reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size));
 }
 
 ssize_t GrpcSession::Callbacks::read_body(nghttp2_session*, int id, std::uint8_t* out, std::size_t room,
                                           std::uint32_t* flags, nghttp2_data_source*, void* self) {
     Stream& stream = static_cast<GrpcSession*>(self)->streams_.at(id);
-    if (stream.unsent.empty()) return NGHTTP2_ERR_DEFERRED;
+    std::string_view& tail = stream.call.request_tail;
+    if (stream.unsent.empty() && tail.empty()) return NGHTTP2_ERR_DEFERRED;
     const std::size_t size = stream.unsent.copy(reinterpret_cast<char*>(out), room);
-    if (stream.unsent.erase(0, size).empty() && !stream.call.stays_open) *flags |= NGHTTP2_DATA_FLAG_EOF;
-    return static_cast<ssize_t>(size);
+    const std::size_t tail_size = tail.copy(reinterpret_cast<char*>(out) + size, room - size);
+    stream.unsent.erase(0, size);
+    tail.remove_prefix(tail_size);
+    if (stream.unsent.empty() && tail.empty() && !stream.call.stays_open) *flags |= NGHTTP2_DATA_FLAG_EOF;
+    return static_cast<ssize_t>(size + tail_size);
 }
 
 int GrpcSession::Callbacks::on_data(nghttp2_session*, std::uint8_t, int id, const std::uint8_t* bytes,
@@ -107,16 +126,21 @@ int GrpcSession::Callbacks::on_data(nghttp2_session*, std::uint8_t, int id, cons
 }
 
 int GrpcSession::Callbacks::on_header(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
-                                      std::size_t size, const std::uint8_t* value, std::size_t, std::uint8_t,
-                                      void* self) {
+                                      std::size_t size, const std::uint8_t* value, std::size_t value_size,
+                                      std::uint8_t, void* self) {
     if (std::string_view(reinterpret_cast<const char*>(name), size) == "grpc-status")
-        static_cast<GrpcSession*>(self)->streams_.at(frame->hd.stream_id).succeeded = *value == '0';
+        static_cast<GrpcSession*>(self)
+            ->streams_.at(frame->hd.stream_id)
+            .status.assign(reinterpret_cast<const char*>(value), value_size);
     return 0;
 }
 
-int GrpcSession::Callbacks::on_close(nghttp2_session*, int id, std::uint32_t, void* self) {
-    const auto stream = static_cast<GrpcSession*>(self)->streams_.extract(id);
-    stream.mapped().call.on_end(id, stream.mapped().succeeded);
+int GrpcSession::Callbacks::on_close(nghttp2_session*, int id, std::uint32_t error, void* self) {
+    const auto closed = static_cast<GrpcSession*>(self)->streams_.extract(id);
+    const Stream& stream = closed.mapped();
+    // Go's client reports this reset as RESOURCE_EXHAUSTED.
+    if (stream.call.on_end)
+        stream.call.on_end(id, error == NGHTTP2_ENHANCE_YOUR_CALM ? "8 by reset" : stream.status);
     return 0;
 }
 

@@ -143,10 +143,10 @@ class ApiServers {
         }
     }
 
-    void finish(Instant began, bool succeeded) {
+    void finish(Instant began, const std::string& status) {
         --awaited_calls_;
         calls.latencies.push_back(monotonic_now() - began);
-        calls.errors += succeeded ? 0 : 1;
+        calls.errors += status == GrpcSession::success ? 0 : 1;
     }
 
     void list(Kind& kind) {
@@ -157,7 +157,7 @@ class ApiServers {
             reply.Clear();
             start(page, {.path = "/etcdserverpb.KV/Range",
                          .on_message = [&](std::string_view message) { parse(reply, message); },
-                         .on_end = [this](int, bool) { --awaited_calls_; }});
+                         .on_end = [this](int, const std::string&) { --awaited_calls_; }});
             await_replies();
             for (const pb::KeyValue& record : reply.kvs())
                 kind.objects.push_back({record});
@@ -183,7 +183,7 @@ class ApiServers {
             }
         };
         start(request, {"/etcdserverpb.Watch/Watch", true, on_reply,
-                        [this](int, bool) { failure_ = "a watch has ended"; }});
+                        [this](int, const std::string&) { failure_ = "a watch has ended"; }});
     }
 
     // kube-apiserver's transaction.
@@ -215,9 +215,9 @@ class ApiServers {
                 object.record.set_mod_revision(reply.responses(0).response_range().kvs(0).mod_revision());
             }
         };
-        const auto on_end = [this, &object, due](int, bool succeeded) {
+        const auto on_end = [this, &object, due](int, const std::string& status) {
             object.is_being_written = false;
-            finish(due, succeeded);
+            finish(due, status);
             if (std::bernoulli_distribution(settings_.gets)(random_)) get(object.record.key());
         };
         start(txn, {"/etcdserverpb.KV/Txn", false, on_reply, on_end});
@@ -226,9 +226,10 @@ class ApiServers {
     void get(const std::string& key) {
         pb::Range range;
         range.set_key(key);
-        start(range,
-              {.path = "/etcdserverpb.KV/Range",
-               .on_end = [this, began = monotonic_now()](int, bool succeeded) { finish(began, succeeded); }});
+        start(range, {.path = "/etcdserverpb.KV/Range",
+                      .on_end = [this, began = monotonic_now()](int, const std::string& status) {
+                          finish(began, status);
+                      }});
     }
 
     void parse(google::protobuf::Message& reply, std::string_view bytes) {
