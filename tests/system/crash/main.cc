@@ -27,7 +27,7 @@ struct Options {
     int rounds = 100;
     int everyone_every = 10;
     std::uint32_t writers = 10;
-    std::uint64_t seed = 0;
+    std::uint64_t seed = random_seed();
     std::string history;
 };
 
@@ -121,16 +121,8 @@ bool run(const Options& options, harness::TestDir& dir) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    Options options;
     return harness::run_program(
-        argc, argv,
-        {.name = "crash",
-         .description =
-             "Kills nodes of a three-node cluster under constant writes and checks that nothing is lost.",
-         .add_options = [&](CLI::App& app) { add_options(app, options); },
-         .run =
-             [&](harness::TestDir& dir) {
-                 if (options.seed == 0) options.seed = random_seed();
-                 return run(options, dir);
-             }});
+        argc, argv, "crash",
+        "Kills nodes of a three-node cluster under constant writes and checks that nothing is lost.",
+        add_options, run);
 }

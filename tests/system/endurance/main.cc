@@ -117,11 +117,7 @@ bool run(const Options& options, const harness::TestDir& dir) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    Options options;
     return harness::run_program(
-        argc, argv,
-        {.name = "endurance",
-         .description = "Runs three nodes under constant writes while something around them goes wrong.",
-         .add_options = [&](CLI::App& app) { add_options(app, options); },
-         .run = [&](harness::TestDir& dir) { return run(options, dir); }});
+        argc, argv, "endurance",
+        "Runs three nodes under constant writes while something around them goes wrong.", add_options, run);
 }

@@ -98,11 +98,7 @@ bool run(const Options& options, const harness::TestDir& dir) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    Options options;
     return harness::run_program(
-        argc, argv,
-        {.name = "failover",
-         .description = "Measures the time from kill -9 of the leader to the next acknowledged write.",
-         .add_options = [&](CLI::App& app) { add_options(app, options); },
-         .run = [&](harness::TestDir& dir) { return run(options, dir); }});
+        argc, argv, "failover",
+        "Measures the time from kill -9 of the leader to the next acknowledged write.", add_options, run);
 }

@@ -105,11 +105,8 @@ bool run(const Options& options, const harness::TestDir& dir) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    Options options;
-    return harness::run_program(argc, argv,
-                                {.name = "overwrites",
-                                 .description = "Writes over the keys of a three-node cluster, and checks "
-                                                "that log, disk and memory stay bounded.",
-                                 .add_options = [&](CLI::App& app) { add_options(app, options); },
-                                 .run = [&](harness::TestDir& dir) { return run(options, dir); }});
+    return harness::run_program(argc, argv, "overwrites",
+                                "Writes over the keys of a three-node cluster, and checks "
+                                "that log, disk and memory stay bounded.",
+                                add_options, run);
 }

@@ -132,12 +132,8 @@ bool run(const Options& options, const harness::TestDir& dir) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    Options options;
     return harness::run_program(
-        argc, argv,
-        {.name = "restart",
-         .description =
-             "Fills a three-node cluster with keys, kills a follower, and measures its next start.",
-         .add_options = [&](CLI::App& app) { add_options(app, options); },
-         .run = [&](harness::TestDir& dir) { return run(options, dir); }});
+        argc, argv, "restart",
+        "Fills a three-node cluster with keys, kills a follower, and measures its next start.", add_options,
+        run);
 }

@@ -114,6 +114,7 @@ void pass(int seconds) {
 }
 
 bool run(const Options& options, const harness::TestDir& dir) {
+    if (options.megabits > 0 && !move_to_own_network()) throw harness::Skipped("a slow line takes root");
     harness::Cluster cluster(dir, {.nodes = 3, .joiners = 1});
     if (options.megabits > 0) slow_down(cluster.peer_url(newcomer), options.megabits);
     cluster.start_all();
@@ -175,19 +176,7 @@ bool run(const Options& options, const harness::TestDir& dir) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    constexpr int status_skipped = 77;
-    bool is_skipped = false;
-    Options options;
-    const int status = harness::run_program(
-        argc, argv,
-        {.name = "join",
-         .description = "Fills a three-node cluster, and has a fourth node join it under writes.",
-         .add_options = [&](CLI::App& app) { add_options(app, options); },
-         .run =
-             [&](harness::TestDir& dir) {
-                 is_skipped = options.megabits > 0 && !move_to_own_network();
-                 if (is_skipped) std::printf("SKIPPED: a slow line takes root\n");
-                 return is_skipped || run(options, dir);
-             }});
-    return is_skipped ? status_skipped : status;
+    return harness::run_program(argc, argv, "join",
+                                "Fills a three-node cluster, and has a fourth node join it under writes.",
+                                add_options, run);
 }

@@ -141,19 +141,16 @@ class Changes {
     std::uint64_t others_ = 0;
 };
 
+bool run(const Options& options, harness::TestDir& dir) {
+    return options.machines > 0 ? members::outlive_machines(dir, options.machines)
+                                : Changes(options, dir).run();
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
-    Options options;
     return harness::run_program(
-        argc, argv,
-        {.name = "members",
-         .description =
-             "Replaces all nodes of a cluster under constant writes, then adds two and removes two.",
-         .add_options = [&](CLI::App& app) { add_options(app, options); },
-         .run =
-             [&](harness::TestDir& dir) {
-                 return options.machines > 0 ? members::outlive_machines(dir, options.machines)
-                                             : Changes(options, dir).run();
-             }});
+        argc, argv, "members",
+        "Replaces all nodes of a cluster under constant writes, then adds two and removes two.", add_options,
+        run);
 }

@@ -29,7 +29,7 @@ using namespace kvbus::powercut;
 struct Options {
     int cuts = 3000;
     int clusters = 4;
-    std::uint64_t seed = 0;
+    std::uint64_t seed = random_seed();
     bool is_strict = false;
     bool in_kernel = false;
 };
@@ -149,33 +149,22 @@ class Fleet {
     std::array<std::uint64_t, rows.size()> sums_{};
 };
 
+bool run(const Options& options, harness::TestDir& dir) {
+    if (const auto missing = options.in_kernel ? Kernel::missing() : std::nullopt)
+        throw harness::Skipped("no kernel to cut the power of: " + *missing);
+    std::printf("%d power cuts of %d clusters, seed %llu, in %s\n", options.cuts, options.clusters,
+                static_cast<unsigned long long>(options.seed), dir.path().c_str());
+    return Fleet(options, dir).run();
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
     // How --kernel starts this program in there.
     if (argc == 3 && std::string_view(argv[1]) == "--inside") return live_inside(argv[2]);
-    constexpr int status_skipped = 77;
-    bool is_skipped = false;
-    Options options;
-    const int status = harness::run_program(
-        argc, argv,
-        {.name = "powercut",
-         .description =
-             "Cuts the power of all nodes of a cluster at once, again and again, and checks that they "
-             "start with all that they acknowledged.",
-         .add_options = [&](CLI::App& app) { add_options(app, options); },
-         .run =
-             [&](harness::TestDir& dir) {
-                 const auto missing = options.in_kernel ? Kernel::missing() : std::nullopt;
-                 is_skipped = missing.has_value();
-                 if (is_skipped)
-                     std::printf("SKIPPED: no kernel to cut the power of: %s\n", missing->c_str());
-                 if (is_skipped) return true;
-                 if (options.seed == 0) options.seed = random_seed();
-                 std::printf("%d power cuts of %d clusters, seed %llu, in %s\n", options.cuts,
-                             options.clusters, static_cast<unsigned long long>(options.seed),
-                             dir.path().c_str());
-                 return Fleet(options, dir).run();
-             }});
-    return is_skipped ? status_skipped : status;
+    return harness::run_program(
+        argc, argv, "powercut",
+        "Cuts the power of all nodes of a cluster at once, again and again, and checks that they "
+        "start with all that they acknowledged.",
+        add_options, run);
 }

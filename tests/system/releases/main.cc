@@ -301,11 +301,7 @@ bool run(const Options& options, const harness::TestDir& dir) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    Options options;
-    return harness::run_program(
-        argc, argv,
-        {.name = "releases",
-         .description = "Changes the release of a cluster under writes, node by node, and back.",
-         .add_options = [&](CLI::App& app) { add_options(app, options); },
-         .run = [&](harness::TestDir& dir) { return run(options, dir); }});
+    return harness::run_program(argc, argv, "releases",
+                                "Changes the release of a cluster under writes, node by node, and back.",
+                                add_options, run);
 }

@@ -32,7 +32,7 @@ struct Options {
     int slow_seconds = 4;
     int slow_cost_percent_max = 80;
     std::uint64_t rss_mib_max = 512;
-    std::uint64_t seed = 0;
+    std::uint64_t seed = random_seed();
 };
 
 void add_options(CLI::App& app, Options& options) {
@@ -227,16 +227,9 @@ bool run(const Options& options, const harness::TestDir& dir) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    Options options;
     return harness::run_program(
-        argc, argv,
-        {.name = "watch",
-         .description = "Watches a three-node cluster under writes, kills of the leader and compaction, and "
-                        "checks that every watch tells everything, once and in order.",
-         .add_options = [&](CLI::App& app) { add_options(app, options); },
-         .run =
-             [&](harness::TestDir& dir) {
-                 if (options.seed == 0) options.seed = random_seed();
-                 return run(options, dir);
-             }});
+        argc, argv, "watch",
+        "Watches a three-node cluster under writes, kills of the leader and compaction, and "
+        "checks that every watch tells everything, once and in order.",
+        add_options, run);
 }
