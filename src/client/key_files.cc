@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/write_and_sync.h"
+#include "net/descriptor.h"
 #include "zmq/curve.h"
 
 namespace kvbus::client {
@@ -25,27 +26,13 @@ std::string system_reason() {
     return std::generic_category().message(errno);
 }
 
-class OpenFile {
-  public:
-    explicit OpenFile(int fd) : fd_(fd) {}
-    ~OpenFile() {
-        if (fd_ >= 0) close(fd_);
-    }
-    OpenFile(const OpenFile&) = delete;
-    OpenFile& operator=(const OpenFile&) = delete;
-    [[nodiscard]] int fd() const { return fd_; }
-
-  private:
-    int fd_;
-};
-
 Error unusable(const std::string& path, const std::string& why) {
     return {Code::invalid_argument, "key file " + path + ": " + why};
 }
 
 // A group may read it: that is how systemd and Kubernetes hand a secret to a service.
 Result<std::string> read_secret(const std::string& path, int open_flags = 0) {
-    const OpenFile file(open(path.c_str(), O_RDONLY | O_CLOEXEC | open_flags));
+    const Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC | open_flags));
     struct stat status {};
     if (file.fd() < 0 && errno == EACCES)
         return unusable(
@@ -98,7 +85,7 @@ Result<wire::KeyFile> read_key_file(const std::string& path) {
 
 // A power cut may leave half a key file, which is refused when it is read.
 Result<void> write_new_file(const std::string& path, std::string_view text, unsigned mode) {
-    const OpenFile file(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));
+    const Descriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));
     if (file.fd() < 0 && errno == EEXIST)
         return Error{Code::in_use,
                      path + " exists, and is not overwritten; move it away, or choose another --dir"};
@@ -108,7 +95,8 @@ Result<void> write_new_file(const std::string& path, std::string_view text, unsi
         return error;
     }
     const std::filesystem::path parent = std::filesystem::path(path).parent_path();
-    const OpenFile directory(open(parent.empty() ? "." : parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    const Descriptor directory(
+        open(parent.empty() ? "." : parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (directory.fd() >= 0) fsync(directory.fd());
     return {};
 }

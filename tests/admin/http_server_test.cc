@@ -22,7 +22,7 @@
 #include "base/check.h"
 #include "base/version.h"
 #include "bus/support/await.h"
-#include "bus/support/reserved_port.h"
+#include "system/harness/ports.h"
 
 namespace kvbus::admin::test {
 namespace {
@@ -49,7 +49,7 @@ class HttpServerTest : public testing::Test {
     }
     [[nodiscard]] std::uint16_t port() const { return port_.number(); }
 
-    bus::test::ReservedPort port_;
+    harness::Port port_;
     Published published_;
     std::unique_ptr<http::Server> server_;
 };

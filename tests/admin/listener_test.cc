@@ -16,7 +16,7 @@
 
 #include "admin/http_connection.h"
 #include "admin/http_server.h"
-#include "bus/support/reserved_port.h"
+#include "system/harness/ports.h"
 
 namespace kvbus::admin::test {
 namespace {
@@ -24,7 +24,7 @@ namespace {
 using testing::HasSubstr;
 
 TEST(Listener, TwoCannotHaveOneAddress) {
-    const bus::test::ReservedPort port;
+    const harness::Port port;
     const auto first = http::Listener::open({"127.0.0.1", port.number()});
     ASSERT_TRUE(first.ok()) << first.error().message;
     const auto second = http::Listener::open({"127.0.0.1", port.number()});

@@ -1,7 +1,7 @@
 find_library(ZMQ_LIBRARY zmq REQUIRED)
 
 # Also for the tests of the HTTP port and of whole nodes.
-add_library(raw_connection STATIC support/raw_connection.cc support/reserved_port.cc)
+add_library(raw_connection STATIC support/raw_connection.cc ../system/harness/ports.cc ../system/harness/wait.cc)
 target_link_libraries(raw_connection PUBLIC kvbus_base)
 target_include_directories(raw_connection PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 

@@ -243,8 +243,8 @@ TEST(Abuse, NobodyCanForeseeTheNextRoutingId) {
 }
 
 TEST(Abuse, ClaimsOfTheNextRoutingIdEndNoNode) {
-    const ReservedPort client_port;
-    const ReservedPort peer_port;
+    const harness::Port client_port;
+    const harness::Port peer_port;
     ChildProcess victim({BUS_CHILD, client_port.url(), peer_port.url()});
     ASSERT_TRUE(victim.line()) << "it says when it listens";
     // libzmq aborts when an anonymous client gets the id that another has claimed. An identity of its own

@@ -119,7 +119,7 @@ TEST(ChangeOver, ANewNodeFallsBackForAnUnknownPushSocketUntilTheChangeOver) {
 
 // A ROUTER ignores a connection whose id an earlier one still holds (libzmq issues 2010 and 4603).
 TEST(RoutingIds, NoTwoConnectionsOfANodeHaveTheSame) {
-    const ReservedPort port;
+    const harness::Port port;
     RawListener listener(port.number());
     const TestNode node({.peers = {peer(other_node, port.url())}});
     std::set<std::string> handshakes;

@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 
 #include "bus/support/raw_connection.h"
-#include "bus/support/reserved_port.h"
+#include "system/harness/ports.h"
 
 namespace kvbus::bus::test {
 namespace {
@@ -31,7 +31,7 @@ class ALateLook : public testing::Test {
         connections_.end_suspects({});
     }
 
-    ReservedPort port_;
+    harness::Port port_;
     zmq::Socket socket_ = std::move(*zmq::Socket::listen(
         *zmq::make_context(), port_.url(), {.type = zmq::Type::router, .frame_bytes_max = part_bytes}));
     std::uint64_t accepted_ = 0, established_ = 0;

@@ -24,7 +24,7 @@ Error error_of(const std::string& client_url, const std::string& peer_url) {
 
 TEST(Loop, NamesTheAddressThatIsInUse) {
     TestNode node;
-    const ReservedPort free;
+    const harness::Port free;
     for (const auto& [client, peer] :
          {std::pair{node.client_url(), free.url()}, {free.url(), node.peer_url()}}) {
         const Error error = error_of(client, peer);
@@ -33,12 +33,12 @@ TEST(Loop, NamesTheAddressThatIsInUse) {
             << error.message;
         EXPECT_EQ(error.message.find('\n'), std::string::npos);
     }
-    EXPECT_EQ(error_of(free.url(), ReservedPort().url()).code, Code::ok);
+    EXPECT_EQ(error_of(free.url(), harness::Port().url()).code, Code::ok);
 }
 
 // Its network may come up after the process did, so this is not for good.
 TEST(Loop, MayFindAnAddressLater) {
-    const ReservedPort free;
+    const harness::Port free;
     for (const std::string absent : {"tcp://192.0.2.1:4370", "tcp://wg7:4370", "tcp://[2001:db8::1]:4370"}) {
         for (const auto& [client, peer] : {std::pair{absent, free.url()}, {free.url(), absent}}) {
             const Error error = error_of(client, peer);
@@ -49,15 +49,15 @@ TEST(Loop, MayFindAnAddressLater) {
 }
 
 TEST(Loop, ListensOnIpv6) {
-    const ReservedPort port;
+    const harness::Port port;
     const std::string url = "tcp://[::1]:" + std::to_string(port.number());
     if (!std::filesystem::exists("/proc/net/if_inet6")) GTEST_SKIP() << "this kernel has no IPv6";
     EXPECT_EQ(error_of(url, port.url()).code, Code::ok);
 }
 
 TEST(Loop, CallsASourceWhileItIsReadable) {
-    const ReservedPort client;
-    const ReservedPort peer;
+    const harness::Port client;
+    const harness::Port peer;
     auto loop = Loop::open({.listen_client = parsed(client.url()), .listen_peer = parsed(peer.url())});
     ASSERT_TRUE(loop.ok());
 

@@ -27,8 +27,8 @@ class PeerMesh : public testing::Test {
         return node.await_stats([](const LoopStats& stats) { return stats.peers_connected == 1; });
     }
 
-    std::shared_ptr<ReservedPort> first_port = std::make_shared<ReservedPort>();
-    std::shared_ptr<ReservedPort> second_port = std::make_shared<ReservedPort>();
+    std::shared_ptr<harness::Port> first_port = std::make_shared<harness::Port>();
+    std::shared_ptr<harness::Port> second_port = std::make_shared<harness::Port>();
     std::unique_ptr<TestNode> first;
     std::unique_ptr<TestNode> second;
 };
@@ -172,7 +172,7 @@ TEST_F(PeerMesh, ConnectsAgainAfterSomethingElseUsedThePeersPort) {
 
 TEST_F(PeerMesh, FollowsAPeerToAnotherAddressAndForgetsWhoIsLeftOut) {
     start_first();
-    const auto other_port = std::make_shared<ReservedPort>();
+    const auto other_port = std::make_shared<harness::Port>();
     TestNode moved({.self = two, .peers = {}, .peer_port = other_port});
     start_second();
     ASSERT_TRUE(await_connected(*first));

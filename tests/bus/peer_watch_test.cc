@@ -22,8 +22,8 @@ bool await_connected(TestNode& node) {
 }
 
 TEST(PeerWatch, TellsOnceWheneverAPeersProcessIsKilled) {
-    const ReservedPort child_client;
-    const ReservedPort child_peer;
+    const harness::Port child_client;
+    const harness::Port child_peer;
     TestNode node({.peers = {peer(watched, child_peer.url())}});
     for (std::size_t life = 1; life <= 3; ++life) {
         ChildProcess child({BUS_CHILD, child_client.url(), child_peer.url()});
@@ -41,7 +41,7 @@ TEST(PeerWatch, TellsOnceWheneverAPeersProcessIsKilled) {
 }
 
 TEST(PeerWatch, AsksNoFurtherOnceItTold) {
-    const auto port = std::make_shared<ReservedPort>();
+    const auto port = std::make_shared<harness::Port>();
     auto other = std::make_unique<TestNode>(TestNode::Options{.peer_port = port});
     TestNode node(
         {.peers = {peer(watched, port->url())}, .deadline = [](Instant now) { return now + 10ms; }});
@@ -54,7 +54,7 @@ TEST(PeerWatch, AsksNoFurtherOnceItTold) {
 }
 
 TEST(PeerWatch, TellsWhenAPeerStopsInOrder) {
-    const auto port = std::make_shared<ReservedPort>();
+    const auto port = std::make_shared<harness::Port>();
     auto other = std::make_unique<TestNode>(TestNode::Options{.peer_port = port});
     TestNode node({.peers = {peer(watched, port->url())}});
     ASSERT_TRUE(await_connected(node));
@@ -63,7 +63,7 @@ TEST(PeerWatch, TellsWhenAPeerStopsInOrder) {
 }
 
 TEST(PeerWatch, ABrokenConnectionAloneTellsNothing) {
-    const ReservedPort port;
+    const harness::Port port;
     auto listener = std::make_unique<RawListener>(port.number());
     TestNode node({.peers = {peer(watched, port.url())}});
     std::optional<std::array<RawConnection, 2>> connections;
@@ -81,7 +81,7 @@ TEST(PeerWatch, ABrokenConnectionAloneTellsNothing) {
 }
 
 TEST(PeerWatch, APeerThatWasNeverThereIsNotLost) {
-    const ReservedPort port;
+    const harness::Port port;
     TestNode node({.peers = {peer(watched, port.url())}, .deadline = [](Instant now) { return now + 5ms; }});
     EXPECT_TRUE(node.await_record([](const Record& record) { return record.turns > 50; }));
     EXPECT_TRUE(node.record().lost.empty());
@@ -98,7 +98,7 @@ class Probe : public testing::Test {
         return outcome;
     }
 
-    ReservedPort port;
+    harness::Port port;
     ConnectProbe probe;
 };
 

@@ -83,7 +83,7 @@ class TestNode::Recorder final : public Handler {
 };
 
 TestNode::TestNode(Options options)
-    : peer_port_(options.peer_port ? options.peer_port : std::make_shared<ReservedPort>()) {
+    : peer_port_(options.peer_port ? options.peer_port : std::make_shared<harness::Port>()) {
     BusOptions bus{.listen_client = parsed(client_url()),
                    .listen_peer = parsed(peer_url()),
                    .io_threads = options.io_threads,

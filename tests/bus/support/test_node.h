@@ -13,7 +13,7 @@
 #include "base/mailbox.h"
 #include "bus/loop.h"
 #include "bus/support/await.h"
-#include "bus/support/reserved_port.h"
+#include "system/harness/ports.h"
 
 namespace kvbus::bus::test {
 
@@ -47,7 +47,7 @@ class TestNode {
         bool echo = false;                         // answers every request with its body
         std::function<Instant(Instant)> deadline;  // after a turn at the given time; default: never
         int io_threads = 1;
-        std::shared_ptr<ReservedPort> peer_port;  // one of its own when empty
+        std::shared_ptr<harness::Port> peer_port;  // one of its own when empty
         PeerSockets sockets = PeerSockets::dealer_router;
         std::uint64_t queue_bytes_max = BusOptions{}.queue_bytes_max;
     };
@@ -75,8 +75,8 @@ class TestNode {
   private:
     class Recorder;
 
-    ReservedPort client_port_;
-    std::shared_ptr<ReservedPort> peer_port_;
+    harness::Port client_port_;
+    std::shared_ptr<harness::Port> peer_port_;
     Mailbox<std::function<void()>> actions_{1024};
     std::unique_ptr<Loop> loop_;
     std::unique_ptr<Recorder> recorder_;

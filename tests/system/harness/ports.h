@@ -7,25 +7,25 @@
 #include <string>
 #include <vector>
 
+#include "net/descriptor.h"
+
 namespace kvbus::harness {
 
 class Port {
   public:
     Port();
     explicit Port(std::uint16_t number);  // this one: for a machine where nobody else uses any
-    ~Port();
-    Port(Port&& other) noexcept;
-    Port& operator=(Port&&) = delete;
 
     [[nodiscard]] std::uint16_t number() const { return number_; }
     [[nodiscard]] std::string url() const { return "tcp://127.0.0.1:" + std::to_string(number_); }
 
   private:
     friend std::vector<Port> reserve_ports(const std::vector<std::uint16_t>& distances);
-    Port(std::uint16_t number, int reservation) : number_(number), reservation_(reservation) {}
+    Port(std::uint16_t number, Descriptor reservation)
+        : number_(number), reservation_(std::move(reservation)) {}
 
     std::uint16_t number_ = 0;
-    int reservation_ = -1;  // -1: moved from
+    Descriptor reservation_;
 };
 
 // Ports at these distances from the first one; distances[0] is 0.

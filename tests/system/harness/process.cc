@@ -15,25 +15,19 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "net/descriptor.h"
 #include "process/spawn.h"
 #include "system/harness/wait.h"
 
 namespace kvbus::harness {
 namespace {
 
-// A file descriptor of our own.
-class File {
+// A descriptor that is valid.
+class File : public Descriptor {
   public:
-    File(int fd, const std::string& doing) : fd_(fd) {
-        if (fd_ < 0) fail_with_errno(doing);
+    File(int fd, const std::string& doing) : Descriptor(fd) {
+        if (fd < 0) fail_with_errno(doing);
     }
-    ~File() { close(fd_); }
-    File(const File&) = delete;
-    File& operator=(const File&) = delete;
-    [[nodiscard]] int fd() const { return fd_; }
-
-  private:
-    int fd_;
 };
 
 class MemoryFile : public File {
