@@ -10,37 +10,12 @@ using linearizability::Outcome;
 
 Load::Load(const LoadOptions& options, UniqueKeys& unique_keys, HotKeys& hot_keys,
            linearizability::HistoryWriter* history)
-    : unique_keys_(unique_keys), hot_keys_(hot_keys), history_(history) {
-    constexpr std::chrono::milliseconds steady{5000}, hasty{150};
-    const auto add = [&](std::string name, ClientOptions client) {
-        clients_.push_back({std::move(name), std::make_unique<Client>(std::move(client))});
-    };
-    add("follows", {.endpoints = options.endpoints, .timeout = steady});
-    add("hasty", {.endpoints = options.endpoints, .timeout = hasty});
-    for (const auto& endpoint : options.endpoints) {
-        add("stays-" + std::to_string(clients_.size() - 1),
-            {.endpoints = {endpoint}, .timeout = steady, .stay_on_endpoints = true});
-    }
+    : unique_keys_(unique_keys), hot_keys_(hot_keys), history_(history), threads_(options.endpoints) {
     Random random(options.seed);
-    for (std::uint32_t i = 0; i < options.writers; ++i) {
-        threads_.emplace_back([this, worker = Worker{i, clients_[i % clients_.size()],
-                                                     Random(random.next())}] { run(worker); });
-    }
-}
-
-Load::~Load() {
-    stop();
-}
-
-void Load::stop() {
-    {
-        const std::lock_guard lock(mutex_);
-        stopping_ = true;
-    }
-    stopped_.notify_all();
-    for (auto& thread : threads_) {
-        if (thread.joinable()) thread.join();
-    }
+    for (std::uint32_t i = 0; i < options.writers; ++i)
+        threads_.repeat([this, worker = Worker{i, threads_.client_of(i), Random(random.next())}]() mutable {
+            return call_once(worker);
+        });
 }
 
 Totals Load::totals() const {
@@ -61,19 +36,11 @@ std::optional<Duration> Load::first_acknowledged() const {
     return *first_acknowledged_ - measured_from_;
 }
 
-void Load::run(Worker worker) {
-    constexpr std::chrono::milliseconds pause_after_refusal{10};
-    std::unique_lock lock(mutex_);
-    while (!stopping_) {
-        lock.unlock();
-        const auto choice = worker.random.below(100);
-        const bool answered = choice < 55   ? put_unique(worker)
-                              : choice < 75 ? put_hot(worker)
-                              : choice < 90 ? get_unique(worker)
-                                            : get_hot(worker);
-        lock.lock();
-        if (!answered) stopped_.wait_for(lock, pause_after_refusal, [&] { return stopping_; });
-    }
+bool Load::call_once(Worker& worker) {
+    const auto choice = worker.random.below(100);
+    if (choice < 55) return put_unique(worker);
+    if (choice < 75) return put_hot(worker);
+    return choice < 90 ? get_unique(worker) : get_hot(worker);
 }
 
 bool Load::put_unique(Worker& worker) {
@@ -112,7 +79,7 @@ bool Load::get_hot(Worker& worker) {
 
 Operation Load::put(Worker& worker, const std::string& key, const std::string& value) {
     const auto call = monotonic_now();
-    const auto result = worker.through.client->put(key, value);
+    const auto result = worker.through.client.put(key, value);
     const auto returned = monotonic_now();
     count_write(result, call, returned);
     Operation operation{.id = ++last_id_,
@@ -131,7 +98,7 @@ Operation Load::put(Worker& worker, const std::string& key, const std::string& v
 
 Load::Read Load::get(Worker& worker, const std::string& key) {
     const auto call = monotonic_now();
-    auto result = worker.through.client->get(key);
+    auto result = worker.through.client.get(key);
     const auto returned = monotonic_now();
     ++(result.ok() ? reads_ : reads_failed_);
     Read read{

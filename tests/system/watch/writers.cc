@@ -46,52 +46,25 @@ std::optional<Instant> written_at(std::string_view value) {
     return Instant{Duration{count}};
 }
 
-Writers::Writers(const std::vector<std::string>& endpoints, std::uint32_t count, std::uint64_t seed) {
-    constexpr std::chrono::milliseconds steady{5000}, hasty{150};
-    clients_.push_back(std::make_unique<Client>(ClientOptions{.endpoints = endpoints, .timeout = steady}));
-    clients_.push_back(std::make_unique<Client>(ClientOptions{.endpoints = endpoints, .timeout = hasty}));
-    for (const auto& endpoint : endpoints) {
-        clients_.push_back(std::make_unique<Client>(
-            ClientOptions{.endpoints = {endpoint}, .timeout = steady, .stay_on_endpoints = true}));
-    }
+Writers::Writers(const std::vector<std::string>& endpoints, std::uint32_t count, std::uint64_t seed)
+    : threads_(endpoints) {
     Random random(seed);
     for (std::uint32_t i = 0; i < count; ++i)
-        workers_.push_back({i, *clients_[i % clients_.size()], Random(random.next())});
+        workers_.push_back({i, threads_.client_of(i).client, Random(random.next())});
     for (auto& worker : workers_)
-        threads_.emplace_back([this, &worker] { run(worker); });
-}
-
-Writers::~Writers() {
-    stop();
-}
-
-void Writers::stop() {
-    {
-        const std::lock_guard lock(mutex_);
-        stopping_ = true;
-    }
-    stopped_.notify_all();
-    for (auto& thread : threads_) {
-        if (thread.joinable()) thread.join();
-    }
+        threads_.repeat([this, &worker] { return call_once(worker); });
 }
 
 std::uint64_t Writers::count(Outcome outcome) const {
     return counts_[static_cast<std::size_t>(outcome)];
 }
 
-void Writers::run(Worker& worker) {
-    constexpr std::chrono::milliseconds pause_after_refusal{10};
-    std::unique_lock lock(mutex_);
-    while (!stopping_) {
-        lock.unlock();
-        ++worker.writes;
-        worker.log.push_back(write(worker));
-        const auto outcome = worker.log.back().outcome;
-        ++counts_[static_cast<std::size_t>(outcome)];
-        lock.lock();
-        if (outcome != Outcome::ok) stopped_.wait_for(lock, pause_after_refusal, [&] { return stopping_; });
-    }
+bool Writers::call_once(Worker& worker) {
+    ++worker.writes;
+    worker.log.push_back(write(worker));
+    const auto outcome = worker.log.back().outcome;
+    ++counts_[static_cast<std::size_t>(outcome)];
+    return outcome == Outcome::ok;
 }
 
 Write Writers::write(Worker& worker) {

@@ -4,19 +4,16 @@
 
 #include <array>
 #include <atomic>
-#include <condition_variable>
 #include <cstdint>
-#include <memory>
-#include <mutex>
 #include <optional>
 #include <string_view>
-#include <thread>
 #include <vector>
 
 #include <kvbus/client.h>
 
 #include "base/random.h"
 #include "base/time.h"
+#include "system/harness/client_threads.h"
 #include "system/harness/outcome.h"
 #include "system/harness/violations.h"
 #include "system/watch/change.h"
@@ -35,11 +32,8 @@ struct Write {
 class Writers {
   public:
     Writers(const std::vector<std::string>& endpoints, std::uint32_t count, std::uint64_t seed);
-    ~Writers();  // stops
-    Writers(const Writers&) = delete;
-    Writers& operator=(const Writers&) = delete;
 
-    void stop();  // returns when the last call has returned
+    void stop() { threads_.stop(); }  // returns when the last call has returned
     [[nodiscard]] std::uint64_t count(harness::Outcome outcome) const;
 
     // At the end: every acknowledged change is among all that happened, at its revision with the others of
@@ -54,20 +48,16 @@ class Writers {
         std::uint64_t writes = 0;
         std::vector<Write> log = {};
     };
-    void run(Worker& worker);
+    [[nodiscard]] bool call_once(Worker& worker);
     [[nodiscard]] Write write(Worker& worker);
     [[nodiscard]] Write put(Worker& worker);
     [[nodiscard]] Write remove(Worker& worker);
     [[nodiscard]] Write remove_folder(Worker& worker);
     [[nodiscard]] Write transact(Worker& worker, std::uint32_t operations, std::size_t value_bytes);
 
-    std::vector<std::unique_ptr<Client>> clients_;
     std::vector<Worker> workers_;
     std::array<std::atomic<std::uint64_t>, 3> counts_{};  // by outcome
-    std::mutex mutex_;
-    std::condition_variable stopped_;
-    bool stopping_ = false;
-    std::vector<std::thread> threads_;
+    harness::ClientThreads threads_;                      // the last member: it uses the others
 };
 
 }  // namespace kvbus::watch
