@@ -12,6 +12,7 @@
 #include "node/snapshot_policy.h"
 #include "scenario/violation.h"
 #include "simulated/mutants.h"
+#include "unit/wire/snapshot_support.h"
 
 namespace kvbus::sim {
 namespace {
@@ -21,22 +22,11 @@ using scenario::Violation;
 using ::testing::HasSubstr;
 using ::testing::ThrowsMessage;
 
-// What a node makes of its machine, in small chunks.
-struct Snapshot {
-    wire::SnapshotManifest manifest;
-    std::vector<wire::SnapshotChunk> chunks;
-};
+using wire::Snapshot;
 
+// What a node makes of its machine, in small chunks.
 Snapshot snapshot_of(machine::Machine& machine, std::uint64_t id, raft::EntryId last) {
-    Snapshot snapshot;
-    snapshot.manifest.meta = {last, {{NodeId{1}}}, NodeId{1}, id};
-    wire::ImageWriter writer(id, 64,
-                             [&](wire::SnapshotChunk chunk) { snapshot.chunks.push_back(std::move(chunk)); });
-    snapshot.manifest.header = machine.begin_image(writer);
-    while (!machine.continue_image(1)) {
-    }
-    writer.finish(snapshot.manifest);
-    return snapshot;
+    return wire::snapshot_of(machine, 64, {last, {{NodeId{1}}}, NodeId{1}, id});
 }
 
 class SimulatedDiskTest : public ::testing::Test {

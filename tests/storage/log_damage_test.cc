@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "storage/rocks.h"
-#include "storage/support.h"
+#include "storage/store_fixture.h"
 #include "storage/wal/fragment.h"
 
 namespace kvbus::storage {
@@ -67,15 +67,6 @@ class LogDamageTest : public testing::Test {
         }
         EXPECT_FALSE(found.empty()) << extension;
         return found;
-    }
-
-    static void expect_refusal(const fs::path& dir, std::string_view what) {
-        const auto content = read_back(dir);
-        ASSERT_FALSE(content.ok()) << "opened in spite of: " << what;
-        EXPECT_EQ(content.error().code, Code::damaged) << content.error().message;
-        EXPECT_THAT(content.error().message,
-                    AllOf(HasSubstr(dir.native()), HasSubstr(what), HasSubstr("join again"),
-                          HasSubstr("backup"), Not(HasSubstr("\n"))));
     }
 
     void expect_all_or_refusal(const fs::path& dir, const std::string& damage) {
@@ -156,7 +147,7 @@ TEST_F(LogDamageTest, ABitInTheMiddleOfTheWalUnderAnOldMark) {
     bytes[data + 50] = static_cast<char>(bytes[data + 50] ^ 1);
     set_bytes(wal, bytes);
     set_bytes(dir / "DURABLE", marks_[3]);
-    expect_refusal(dir, "checksum mismatch");
+    expect_refusal_of(dir, "checksum mismatch");
 }
 
 // A longer length makes a record look torn, and RocksDB would drop it and all that follow.
@@ -170,7 +161,7 @@ TEST_F(LogDamageTest, ABitInALengthInTheMiddleOfTheWal) {
     ASSERT_NE(type, std::string::npos);
     bytes[type - 1] = '\x40';  // the upper byte of the length
     set_bytes(wal, bytes);
-    expect_refusal(dir, "");
+    expect_refusal_of(dir, "");
 }
 
 TEST_F(LogDamageTest, ABitAnywhereInAnSst) {
@@ -201,7 +192,7 @@ TEST_F(LogDamageTest, AFragmentTypeOfARecycledLog) {
         changed[Fragment(bytes, 0).end + Fragment::header_bytes - 1] = static_cast<char>(type);
         const fs::path dir = copy();
         set_bytes(dir / manifest, changed);
-        expect_refusal(dir, tests_upgraded_stores() ? "manifest" : "checksum mismatch");
+        expect_refusal_of(dir, tests_upgraded_stores() ? "manifest" : "checksum mismatch");
     }
 
     // Only RocksDB reads a WAL that is not the newest.
@@ -232,21 +223,21 @@ TEST_F(LogDamageTest, AMissingCurrentFileCostsNoOther) {
     const fs::path dir = copy();
     fs::remove(dir / "CURRENT");
     const std::string sst = bytes_of(only(dir, ".sst"));
-    expect_refusal(dir, "the file CURRENT is missing");
+    expect_refusal_of(dir, "the file CURRENT is missing");
     EXPECT_EQ(bytes_of(only(dir, ".sst")), sst);
 }
 
 TEST_F(LogDamageTest, AMissingWal) {
     const fs::path dir = copy();
     fs::remove(only(dir, wal_extension()));
-    expect_refusal(dir, "its end is missing");
+    expect_refusal_of(dir, "its end is missing");
 }
 
 // Nothing inside the WAL tells that something followed.
 TEST_F(LogDamageTest, AWalCutAtTheEndOfARecord) {
     const fs::path dir = copy();
     cut_bytes(only(dir, wal_extension()), wal_before_last_);
-    expect_refusal(dir, "its end is missing");
+    expect_refusal_of(dir, "its end is missing");
 }
 
 // A lost vote leaves no gap in the log, and lets a node vote twice.
@@ -262,13 +253,13 @@ TEST_F(LogDamageTest, AVoteCutOff) {
     ASSERT_TRUE(opened->store->write({&write, 1}).ok());
     opened->store.reset();
     cut_bytes(only(dir, wal_extension()), before);
-    expect_refusal(dir, "its end is missing");
+    expect_refusal_of(dir, "its end is missing");
 }
 
 TEST_F(LogDamageTest, AnAcknowledgedRecordThatIsTorn) {
     const fs::path dir = copy();
     cut_bytes(only(dir, wal_extension()), wal_before_last_ + 20);
-    expect_refusal(dir, "its end is missing");
+    expect_refusal_of(dir, "its end is missing");
 }
 
 // A process that dies while it writes leaves a part of a record that it never acknowledged.
@@ -300,9 +291,9 @@ TEST_F(LogDamageTest, AMarkThatCannotBeRead) {
     std::string bytes = bytes_of(dir / "DURABLE");
     bytes[12] = static_cast<char>(bytes[12] ^ 1);
     set_bytes(dir / "DURABLE", bytes);
-    expect_refusal(dir, "the file DURABLE cannot be read");
+    expect_refusal_of(dir, "the file DURABLE cannot be read");
     set_bytes(dir / "DURABLE", "");
-    expect_refusal(dir, "the file DURABLE cannot be read");
+    expect_refusal_of(dir, "the file DURABLE cannot be read");
 }
 
 TEST_F(LogDamageTest, AHole) {
@@ -312,73 +303,73 @@ TEST_F(LogDamageTest, AHole) {
             EXPECT_TRUE(rocks.db->Delete({}, rocks.log.get(), {key.data(), key.size()}).ok());
         });
     };
-    expect_refusal(without(7), "entry 7 is missing, entry 8 follows");
-    expect_refusal(without(1), "entry 1 is missing, entry 2 follows");
+    expect_refusal_of(without(7), "entry 7 is missing, entry 8 follows");
+    expect_refusal_of(without(1), "entry 1 is missing, entry 2 follows");
 }
 
 TEST_F(LogDamageTest, LogRecordsInEachOthersPlaces) {
-    expect_refusal(tampered([](const Rocks& rocks) {
-                       const std::string fourth = record(rocks, 4);
-                       put(rocks, 4, record(rocks, 5));
-                       put(rocks, 5, fourth);
-                   }),
-                   "entry 4 does not continue the hash chain");
+    expect_refusal_of(tampered([](const Rocks& rocks) {
+                          const std::string fourth = record(rocks, 4);
+                          put(rocks, 4, record(rocks, 5));
+                          put(rocks, 5, fourth);
+                      }),
+                      "entry 4 does not continue the hash chain");
 }
 
 TEST_F(LogDamageTest, AnOldRecordInPlaceOfTheRightOne) {
-    expect_refusal(tampered([](const Rocks& rocks) {
-                       std::string other;
-                       raft::Entry changed = entry(6, 1, 40);
-                       wire::encode_log_record(other, changed, wire::chain_hash(0, changed));
-                       put(rocks, 6, other);
-                   }),
-                   "entry 6 does not continue the hash chain");
+    expect_refusal_of(tampered([](const Rocks& rocks) {
+                          std::string other;
+                          raft::Entry changed = entry(6, 1, 40);
+                          wire::encode_log_record(other, changed, wire::chain_hash(0, changed));
+                          put(rocks, 6, other);
+                      }),
+                      "entry 6 does not continue the hash chain");
 }
 
 TEST_F(LogDamageTest, ARecordThatIsNone) {
-    expect_refusal(tampered([](const Rocks& rocks) { put(rocks, 6, "x"); }), "entry 6: ");
-    expect_refusal(
+    expect_refusal_of(tampered([](const Rocks& rocks) { put(rocks, 6, "x"); }), "entry 6: ");
+    expect_refusal_of(
         tampered([](const Rocks& rocks) { EXPECT_TRUE(rocks.db->Put({}, rocks.log.get(), "x", "y").ok()); }),
         "entry 0 follows");
 }
 
 // Rewrites the end of the log with a whole chain, so that only the terms are wrong.
 TEST_F(LogDamageTest, TermsThatFall) {
-    expect_refusal(tampered([](const Rocks& rocks) {
-                       const auto before = wire::decode_log_record(Index{19}, record(rocks, 19));
-                       raft::Entry last = entry(20, 1);
-                       std::string value;
-                       wire::encode_log_record(value, last, wire::chain_hash(before->chain, last));
-                       put(rocks, 20, value);
-                   }),
-                   "entry 20 has a lower term than the one before");
+    expect_refusal_of(tampered([](const Rocks& rocks) {
+                          const auto before = wire::decode_log_record(Index{19}, record(rocks, 19));
+                          raft::Entry last = entry(20, 1);
+                          std::string value;
+                          wire::encode_log_record(value, last, wire::chain_hash(before->chain, last));
+                          put(rocks, 20, value);
+                      }),
+                      "entry 20 has a lower term than the one before");
 }
 
 TEST_F(LogDamageTest, ATermBeyondTheStoredOne) {
-    expect_refusal(tampered([](const Rocks& rocks) { put_hard_state(rocks, hard_state(1, 0, 5)); }),
-                   "entry 11 has a higher term than the member ever had");
-    expect_refusal(tampered([](const Rocks& rocks) {
-                       EXPECT_TRUE(rocks.db->Delete({}, rocks.meta.get(), hard_state_key).ok());
-                   }),
-                   "entry 1 has a higher term than the member ever had");
+    expect_refusal_of(tampered([](const Rocks& rocks) { put_hard_state(rocks, hard_state(1, 0, 5)); }),
+                      "entry 11 has a higher term than the member ever had");
+    expect_refusal_of(tampered([](const Rocks& rocks) {
+                          EXPECT_TRUE(rocks.db->Delete({}, rocks.meta.get(), hard_state_key).ok());
+                      }),
+                      "entry 1 has a higher term than the member ever had");
 }
 
 TEST_F(LogDamageTest, ACommitBeyondTheEnd) {
-    expect_refusal(tampered([](const Rocks& rocks) { put_hard_state(rocks, hard_state(2, 0, 21)); }),
-                   "entries up to 21 were committed, but it ends at 20");
+    expect_refusal_of(tampered([](const Rocks& rocks) { put_hard_state(rocks, hard_state(2, 0, 21)); }),
+                      "entries up to 21 were committed, but it ends at 20");
 }
 
 TEST_F(LogDamageTest, MissingMetaData) {
     for (const std::string_view key : {identity_key, start_key}) {
-        expect_refusal(
+        expect_refusal_of(
             tampered(
                 [&](const Rocks& rocks) { EXPECT_TRUE(rocks.db->Delete({}, rocks.meta.get(), key).ok()); }),
             key == start_key ? "the start of the log is not recorded" : "the member's identity is missing");
     }
-    expect_refusal(tampered([](const Rocks& rocks) {
-                       EXPECT_TRUE(rocks.db->Put({}, rocks.meta.get(), hard_state_key, "x").ok());
-                   }),
-                   "the term and vote cannot be read");
+    expect_refusal_of(tampered([](const Rocks& rocks) {
+                          EXPECT_TRUE(rocks.db->Put({}, rocks.meta.get(), hard_state_key, "x").ok());
+                      }),
+                      "the term and vote cannot be read");
 }
 
 TEST_F(LogDamageTest, ANewerFormatIsNoDamage) {

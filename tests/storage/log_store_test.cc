@@ -10,34 +10,15 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "storage/support.h"
+#include "storage/store_fixture.h"
 
 namespace kvbus::storage {
 namespace {
 
 using testing::HasSubstr;
 
-class LogStoreTest : public testing::Test {
+class LogStoreTest : public OpenStoreTest {
   protected:
-    LogStoreTest() { open(); }
-
-    void open() {
-        store_.reset();
-        auto opened = open_store(dir_.data());
-        ASSERT_TRUE(opened.ok()) << opened.error().message;
-        store_ = std::move(opened->store);
-    }
-    void write(const std::vector<raft::Write>& writes) {
-        const auto written = store_->write(writes);
-        ASSERT_TRUE(written.ok()) << written.error().message;
-    }
-    Content reopen() {
-        store_.reset();
-        auto content = read_back(dir_.data());
-        EXPECT_TRUE(content.ok()) << content.error().message;
-        open();
-        return content.ok() ? std::move(*content) : Content{};
-    }
     std::vector<raft::EntryId> ids(const std::vector<raft::Entry>& entries) {
         std::vector<raft::EntryId> ids;
         for (const raft::Entry& entry : entries)
@@ -50,9 +31,6 @@ class LogStoreTest : public testing::Test {
         EXPECT_TRUE(entries.ok()) << entries.error().message;
         return entries.ok() ? *entries : std::vector<raft::Entry>{};
     }
-
-    TempDir dir_;
-    std::unique_ptr<LogStore> store_;
 };
 
 raft::Write truncate(std::uint64_t from) {

@@ -14,7 +14,7 @@
 #include "storage/rocks.h"
 #include "storage/snapshot_loader.h"
 #include "storage/snapshot_support.h"
-#include "storage/support.h"
+#include "storage/store_fixture.h"
 
 namespace kvbus::storage {
 namespace {
@@ -40,12 +40,7 @@ class SnapshotDamageTest : public testing::Test {
     [[nodiscard]] fs::path file() const { return snapshot_path(dir(), snapshot_.id()); }
 
     void expect_refusal(std::string_view what) {
-        const auto content = read_back(dir());
-        ASSERT_FALSE(content.ok()) << "opened in spite of: " << what;
-        EXPECT_EQ(content.error().code, Code::damaged) << content.error().message;
-        EXPECT_THAT(content.error().message,
-                    AllOf(HasSubstr(dir().native()), HasSubstr(what), HasSubstr("join again"),
-                          HasSubstr("backup"), Not(HasSubstr("\n"))));
+        expect_refusal_of(dir(), what);
         EXPECT_TRUE(fs::exists(dir() / "CURRENT"));
     }
     void expect_the_same() {

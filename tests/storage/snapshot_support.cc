@@ -46,15 +46,8 @@ std::optional<std::uint64_t> snapshot_in_table(const fs::path& file) {
 TestSnapshot snapshot_after(raft::EntryId last, std::uint64_t id, std::uint64_t keys,
                             std::size_t value_bytes) {
     machine::Machine machine = machine_with(keys, id, value_bytes);
-    TestSnapshot snapshot;
-    wire::ImageWriter writer(id, std::max(chunk_bytes, value_bytes),
-                             [&](wire::SnapshotChunk chunk) { snapshot.chunks.push_back(std::move(chunk)); });
-    snapshot.manifest.meta = {last, {{NodeId{0xa1}, NodeId{0xa2}, NodeId{0xa3}}}, NodeId{0xa2}, id};
-    snapshot.manifest.header = machine.begin_image(writer);
-    while (!machine.continue_image(1000)) {
-    }
-    writer.finish(snapshot.manifest);
-    return snapshot;
+    return wire::snapshot_of(machine, std::max(chunk_bytes, value_bytes),
+                             {last, {{NodeId{0xa1}, NodeId{0xa2}, NodeId{0xa3}}}, NodeId{0xa2}, id});
 }
 
 raft::EntryId entry_id(std::uint64_t term, std::uint64_t index) {

@@ -8,16 +8,11 @@
 
 #include "raft/types.h"
 #include "storage/snapshot/snapshot_store.h"
-#include "wire/snapshot.h"
+#include "unit/wire/snapshot_support.h"
 
 namespace kvbus::storage {
 
-struct TestSnapshot {
-    wire::SnapshotManifest manifest;
-    std::vector<wire::SnapshotChunk> chunks;
-
-    [[nodiscard]] std::uint64_t id() const { return manifest.meta.id; }
-};
+using TestSnapshot = wire::Snapshot;
 
 // Of a machine with `keys` keys, each of which was written twice, in chunks of some hundred bytes.
 [[nodiscard]] TestSnapshot snapshot_after(raft::EntryId last, std::uint64_t id, std::uint64_t keys = 20,

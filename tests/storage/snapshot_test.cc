@@ -12,7 +12,7 @@
 
 #include "storage/log_store.h"
 #include "storage/snapshot_support.h"
-#include "storage/support.h"
+#include "storage/store_fixture.h"
 
 namespace kvbus::storage {
 namespace {
@@ -20,21 +20,8 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-class SnapshotTest : public testing::Test {
+class SnapshotTest : public OpenStoreTest {
   protected:
-    SnapshotTest() { open(); }
-
-    void open() {
-        store_.reset();
-        auto opened = open_store(dir_.data());
-        ASSERT_TRUE(opened.ok()) << opened.error().message;
-        store_ = std::move(opened->store);
-        files_ = std::make_unique<SnapshotStore>(std::move(opened->snapshots));
-    }
-    void write(const std::vector<raft::Write>& writes) {
-        const auto written = store_->write(writes);
-        ASSERT_TRUE(written.ok()) << written.error().message;
-    }
     raft::EntryId publish(const TestSnapshot& snapshot, std::uint64_t drop_through) {
         store(*files_, snapshot);
         const auto log_start = store_->publish(snapshot.manifest, Index{drop_through});
@@ -45,22 +32,11 @@ class SnapshotTest : public testing::Test {
         store(*files_, snapshot);
         store_->loaded(snapshot.manifest);
     }
-    Content reopen() {
-        store_.reset();
-        auto content = read_back(dir_.data());
-        EXPECT_TRUE(content.ok()) << content.error().message;
-        open();
-        return content.ok() ? std::move(*content) : Content{};
-    }
     std::size_t fetched(std::uint64_t first, std::uint64_t last) {
         auto entries = store_->read({NodeId{2}, Index{first}, Index{last}, 1 << 20});
         EXPECT_TRUE(entries.ok()) << entries.error().message;
         return entries.ok() ? entries->size() : 0;
     }
-
-    TempDir dir_;
-    std::unique_ptr<LogStore> store_;
-    std::unique_ptr<SnapshotStore> files_;
 };
 
 // What a node does with one that it received: hard state and snapshot in one write.

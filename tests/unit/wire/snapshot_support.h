@@ -14,15 +14,17 @@ namespace kvbus::wire {
 struct Snapshot {
     SnapshotManifest manifest;
     std::vector<SnapshotChunk> chunks;
+
+    [[nodiscard]] std::uint64_t id() const { return manifest.meta.id; }
 };
 
-inline Snapshot snapshot_of(machine::Machine& machine,
-                            std::size_t chunk_bytes = limits::snapshot_chunk_bytes) {
-    constexpr std::uint64_t id = 7;
+inline Snapshot snapshot_of(machine::Machine& machine, std::size_t chunk_bytes = limits::snapshot_chunk_bytes,
+                            const raft::SnapshotMeta& meta = {
+                                {Term{2}, Index{3}}, {{NodeId{1}, NodeId{2}}}, NodeId{1}, 7}) {
     Snapshot snapshot;
-    ImageWriter writer(id, chunk_bytes,
+    ImageWriter writer(meta.id, chunk_bytes,
                        [&](SnapshotChunk chunk) { snapshot.chunks.push_back(std::move(chunk)); });
-    snapshot.manifest.meta = {{Term{2}, Index{3}}, {{NodeId{1}, NodeId{2}}}, NodeId{1}, id};
+    snapshot.manifest.meta = meta;
     snapshot.manifest.header = machine.begin_image(writer);
     while (!machine.continue_image(100)) {
     }
