@@ -100,10 +100,7 @@ class Room : public ::testing::Test {
     [[nodiscard]] Error refusal_of(int node, const wire::Request& request) {
         cluster.request(node, "c", request);
         cluster.advance(milliseconds{60});
-        const auto replies = cluster.replies(node, "c");
-        if (replies.size() != 1) return {Code::internal, "no answer"};
-        const auto* error = std::get_if<Error>(&replies[0].body);
-        return error == nullptr ? Error{Code::ok, ""} : *error;
+        return error_in(cluster.replies(node, "c"));
     }
     [[nodiscard]] Code code_of(int node, const wire::Request& request) {
         return refusal_of(node, request).code;

@@ -202,6 +202,17 @@ std::vector<std::string> Cluster::sent(int node) const {
     return frames;
 }
 
+// Code::ok for any other reply.
+[[nodiscard]] inline Error error_in(const wire::Reply& reply) {
+    const auto* error = std::get_if<Error>(&reply.body);
+    return error == nullptr ? Error{Code::ok, {}} : *error;
+}
+// Code::internal unless there is exactly one.
+[[nodiscard]] inline Error error_in(const std::vector<wire::Reply>& replies) {
+    if (replies.size() != 1) return {Code::internal, std::to_string(replies.size()) + " answers"};
+    return error_in(replies[0]);
+}
+
 // The end of a write, as its client sees it; there is one at most.
 struct End {
     Code code = Code::ok;

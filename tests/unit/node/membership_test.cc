@@ -34,9 +34,7 @@ class Membership : public ::testing::Test {
                 .peer_url = "tcp://" + name + ":4371"};
     }
     [[nodiscard]] static Code code_of(const std::vector<wire::Reply>& replies) {
-        if (replies.size() != 1) return Code::internal;
-        const auto* error = std::get_if<Error>(&replies[0].body);
-        return error == nullptr ? Code::ok : error->code;
+        return error_in(replies).code;
     }
     void write(int node) {
         cluster.request(node, "writer", put(++id_, "key", "value", no_session, 0));

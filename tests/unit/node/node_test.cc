@@ -12,8 +12,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 Code code_of(const wire::Reply& reply) {
-    const auto* error = std::get_if<Error>(&reply.body);
-    return error == nullptr ? Code::ok : error->code;
+    return error_in(reply).code;
 }
 
 Revision revision_of(const wire::Reply& reply) {

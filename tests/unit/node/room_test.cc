@@ -45,10 +45,7 @@ class FullDisks : public ::testing::Test {
         const std::string client = "c" + std::to_string(id_);
         cluster.request(node, client, request);
         cluster.advance(milliseconds{150});
-        const auto replies = cluster.replies(node, client);
-        if (replies.size() != 1) return {Code::internal, std::to_string(replies.size()) + " answers"};
-        const auto* error = std::get_if<Error>(&replies[0].body);
-        return error == nullptr ? Error{Code::ok, {}} : *error;
+        return error_in(cluster.replies(node, client));
     }
     Error write(int node, std::string_view key = "k") { return end_of_request(node, put(1, key, "v")); }
     Error remove(int node, std::string_view key = "k") {

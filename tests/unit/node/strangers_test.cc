@@ -49,10 +49,7 @@ class SplitTest : public ::testing::Test {
     [[nodiscard]] static Code code_of(Cluster& cluster, const wire::Request& request) {
         cluster.request(1, "client", request);
         cluster.advance(milliseconds{20});
-        const auto replies = cluster.replies(1, "client");
-        if (replies.size() != 1) return Code::internal;
-        const auto* error = std::get_if<Error>(&replies[0].body);
-        return error == nullptr ? Code::ok : error->code;
+        return error_in(cluster.replies(1, "client")).code;
     }
 };
 

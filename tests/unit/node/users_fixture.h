@@ -67,9 +67,7 @@ class NodeWithUsers : public ::testing::Test {
         send(who, body, bearer);
         return replies_to(who).at(0);
     }
-    static Code code_of(const wire::Reply& reply) {
-        return std::holds_alternative<Error>(reply.body) ? std::get<Error>(reply.body).code : Code::ok;
-    }
+    static Code code_of(const wire::Reply& reply) { return error_in(reply).code; }
     static machine::Command command_of(const AuthChange& change) {
         return machine::without_session(machine::ChangeAuth{std::make_shared<const AuthChange>(change)});
     }

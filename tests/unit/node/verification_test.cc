@@ -46,10 +46,7 @@ class Verification : public ::testing::Test {
     [[nodiscard]] Code code_of(int node, const wire::Request& request) {
         cluster.request(node, "c", request);
         cluster.settle();
-        const auto replies = cluster.replies(node, "c");
-        if (replies.size() != 1) return Code::internal;
-        const auto* error = std::get_if<Error>(&replies[0].body);
-        return error == nullptr ? Code::ok : error->code;
+        return error_in(cluster.replies(node, "c")).code;
     }
     [[nodiscard]] std::size_t checks_sent(int node) { return cluster.sent<wire::StateCheck>(node).size(); }
 
