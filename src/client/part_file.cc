@@ -11,6 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/write_and_sync.h"
+
 namespace kvbus::client {
 namespace {
 
@@ -64,12 +66,7 @@ Result<void> PartFile::truncate(std::uint64_t size) {
 }
 
 Result<void> PartFile::append(std::string_view bytes) {
-    while (!bytes.empty()) {
-        const ssize_t written = write(fd_, bytes.data(), bytes.size());
-        if (written < 0 && errno == EINTR) continue;
-        if (written < 0) return error("write");
-        bytes.remove_prefix(static_cast<std::size_t>(written));
-    }
+    if (!write_whole(fd_, bytes)) return error("write");
     return {};
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "base/escaping.h"
 #include "machine/line.h"
 #include "machine/writes.h"
 
@@ -11,15 +12,7 @@ namespace {
 
 std::string quoted_key(std::string_view key) {
     constexpr std::size_t shown_max = 100;
-    constexpr std::string_view digits = "0123456789abcdef";
-    std::string text = "\"";
-    for (const unsigned char byte : key.substr(0, shown_max)) {
-        if (byte >= ' ' && byte <= '~' && byte != '\\' && byte != '"') {
-            text += static_cast<char>(byte);
-        } else {
-            text += {'\\', 'x', digits[byte / 16], digits[byte % 16]};
-        }
-    }
+    const std::string text = '"' + ascii_escaped(key.substr(0, shown_max), "\\\"");
     return text + (key.size() > shown_max ? "\"..." : "\"");
 }
 

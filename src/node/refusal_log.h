@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/escaping.h"
 #include "base/log.h"
 
 namespace kvbus::node {
@@ -17,21 +18,13 @@ class RefusalLog {
     void add(Instant now, std::string_view reason) {
         const auto held_back = gate_.pass(now);
         if (!held_back) return;
-        std::string line = prefix_ + ": ";
-        for (const unsigned char byte : reason.substr(0, reason_bytes_max)) {
-            if (byte >= ' ' && byte <= '~' && byte != '\\') {
-                line += static_cast<char>(byte);
-            } else {
-                line += {'\\', 'x', digits[byte / 16], digits[byte % 16]};
-            }
-        }
+        std::string line = prefix_ + ": " + ascii_escaped(reason.substr(0, reason_bytes_max), "\\");
         if (*held_back > 0) line += " (and " + std::to_string(*held_back) + " more since the last such line)";
         log_debug(line);
     }
 
   private:
     static constexpr std::size_t reason_bytes_max = 300;
-    static constexpr std::string_view digits = "0123456789abcdef";
 
     std::string prefix_;
     LogGate gate_{std::chrono::seconds{1}};

@@ -1,7 +1,8 @@
 #include "oracle/describe.h"
 
 #include <array>
-#include <cctype>
+
+#include "base/escaping.h"
 
 namespace kvbus::oracle {
 namespace {
@@ -127,16 +128,7 @@ std::string answer_text(const machine::CampaignAnswer& answer) {
 }  // namespace
 
 std::string describe_bytes(std::string_view bytes) {
-    static constexpr std::string_view digits = "0123456789abcdef";
-    std::string text = "\"";
-    for (const char c : bytes.substr(0, shown_bytes_max)) {
-        const auto byte = static_cast<unsigned char>(c);
-        if (std::isprint(byte) != 0 && c != '"' && c != '\\')
-            text += c;
-        else
-            text += {'\\', 'x', digits[byte / 16], digits[byte % 16]};
-    }
-    text += "\"";
+    const std::string text = '"' + ascii_escaped(bytes.substr(0, shown_bytes_max), "\\\"") + '"';
     return bytes.size() <= shown_bytes_max ? text : text + "... of " + number(bytes.size()) + " bytes";
 }
 

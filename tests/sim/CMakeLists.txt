@@ -77,7 +77,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${plans})
 
 kvbus_test(sim_tests
   SOURCES act_test.cc agreement_test.cc campaign_test.cc committed_test.cc disk_test.cc kept_plans_test.cc ledger_leases_test.cc ledger_test.cc network_test.cc
-          number_test.cc options_test.cc plan_test.cc report_test.cc run_test.cc shared_state_test.cc
+          options_test.cc plan_test.cc report_test.cc run_test.cc shared_state_test.cc
           shrink_by_running_test.cc shrink_test.cc watch_check_test.cc story/story_test.cc
   LINKS story LABEL sim-self)
 set_target_properties(sim_tests PROPERTIES UNITY_BUILD_BATCH_SIZE ${small_batch})

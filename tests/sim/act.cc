@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/nearest_name.h"
-#include "sim/number.h"
+#include "base/text.h"
 #include "sim/words.h"
 
 namespace kvbus::sim {
@@ -63,7 +63,7 @@ constexpr std::uint64_t act_number_max = 1'000'000'000;
 constexpr std::uint64_t timeout_ms_max = 5000;  // the proof of liveness waits no longer for a call
 
 std::optional<std::uint64_t> number_up_to(std::uint64_t most, std::string_view word) {
-    const auto number = number_in(word);
+    const auto number = parse_whole<std::uint64_t>(word);
     return number && *number >= 1 && *number <= most ? number : std::nullopt;
 }
 

@@ -5,7 +5,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "sim/number.h"
+#include "base/text.h"
 
 namespace kvbus::sim {
 namespace {
@@ -26,7 +26,7 @@ constexpr const char* exit_statuses =
     "  128  options that do not exist or do not go together\n";
 
 std::uint64_t parse_seed(std::string_view text) {
-    const auto seed = number_in(text);
+    const auto seed = parse_whole<std::uint64_t>(text);
     if (!seed || *seed > seed_max)
         throw BadInput{"'" + std::string{text} + "' is no seed: a number up to " + std::to_string(seed_max)};
     return *seed;
@@ -34,7 +34,8 @@ std::uint64_t parse_seed(std::string_view text) {
 
 std::pair<std::string, std::uint64_t> parse_setting(std::string_view text) {
     const auto equals = text.find('=');
-    const auto value = equals == std::string_view::npos ? std::nullopt : number_in(text.substr(equals + 1));
+    const auto value =
+        equals == std::string_view::npos ? std::nullopt : parse_whole<std::uint64_t>(text.substr(equals + 1));
     if (!value) throw BadInput{"--set: '" + std::string{text} + "' is not FIELD=NUMBER"};
     return {std::string{text.substr(0, equals)}, *value};
 }

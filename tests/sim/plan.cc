@@ -7,7 +7,7 @@
 #include <optional>
 #include <sstream>
 
-#include "sim/number.h"
+#include "base/text.h"
 #include "sim/words.h"
 
 namespace kvbus::sim {
@@ -176,7 +176,8 @@ using Words = std::vector<std::string_view>;
 std::string read_fault(const Words& words, Plan& plan) {
     constexpr const char* form = "not fault AT_US KIND LASTS_US DICE";
     if (words.size() != 5) return form;
-    const auto at = number_in(words[1]), lasts = number_in(words[3]), dice = number_in(words[4]);
+    const auto at = parse_whole<std::uint64_t>(words[1]), lasts = parse_whole<std::uint64_t>(words[3]),
+               dice = parse_whole<std::uint64_t>(words[4]);
     if (!at || !lasts || !dice) return form;
     if (*at > time_us_max || *lasts > time_us_max) return "too long a time";
     const auto kind = std::ranges::find(fault_names, words[2]);
@@ -187,7 +188,7 @@ std::string read_fault(const Words& words, Plan& plan) {
 }
 
 std::string read_act(std::string_view line, const Words& words, Plan& plan) {
-    const auto at = words.size() > 1 ? number_in(words[1]) : std::nullopt;
+    const auto at = words.size() > 1 ? parse_whole<std::uint64_t>(words[1]) : std::nullopt;
     if (!at || *at > time_us_max) return "not act AT_US VERB …";
     auto act = parse_act(microseconds{*at}, after(words[1], line));
     if (!act.ok()) return act.error().message;
@@ -196,7 +197,7 @@ std::string read_act(std::string_view line, const Words& words, Plan& plan) {
 }
 
 std::string read_field(const Words& words, Plan& plan) {
-    const auto value = words.size() == 2 ? number_in(words[1]) : std::nullopt;
+    const auto value = words.size() == 2 ? parse_whole<std::uint64_t>(words[1]) : std::nullopt;
     if (!value || *value > time_us_max) return "not NAME NUMBER";
     return set_field(plan, words[0], *value) ? "" : "no such field of a plan";
 }

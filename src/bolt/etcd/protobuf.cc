@@ -14,13 +14,13 @@ std::optional<std::uint64_t> take_varint(std::string_view& rest) {
     return std::nullopt;
 }
 
+}  // namespace
+
 void append_varint(std::string& out, std::uint64_t number) {
     for (; number >= 0x80; number >>= 7)
         out += static_cast<char>(number | 0x80);
     out += static_cast<char>(number);
 }
-
-}  // namespace
 
 std::optional<ProtobufField> take_field(std::string_view& rest) {
     const auto tag = take_varint(rest), number = take_varint(rest);

@@ -34,6 +34,7 @@ struct ProtobufFields {
 // All values of a repeated field, in a message that fields_in() accepts.
 [[nodiscard]] std::vector<std::string_view> repeated_in(std::string_view message, std::uint64_t field);
 
+void append_varint(std::string& out, std::uint64_t number);
 void append_number_field(std::string& out, std::uint64_t field, std::uint64_t number);  // Omits a 0.
 void append_bytes_field(std::string& out, std::uint64_t field, std::string_view bytes);
 // Appends what precedes the bytes of such a field.

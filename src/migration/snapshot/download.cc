@@ -5,6 +5,7 @@
 
 #include <fcntl.h>
 
+#include "base/write_and_sync.h"
 #include "migration/progress.h"
 #include "net/descriptor.h"
 #include "process/interruption.h"
@@ -19,15 +20,6 @@ Error no_temporary_file(const std::string& directory) {
                           "; set TMPDIR to a directory with free space for etcd's database"};
 }
 
-bool write_all(const Descriptor& file, std::string_view bytes) {
-    while (!bytes.empty()) {
-        const ssize_t written = write(file.fd(), bytes.data(), bytes.size());
-        if (written < 0) return false;
-        bytes.remove_prefix(written);
-    }
-    return true;
-}
-
 Result<void> receive_snapshot(Source& source, const Descriptor& file, const std::string& directory) {
     if (const Result<Revision> is_current = source.revision(); !is_current) return is_current.error();
     const grpc::CallId stream = source.open_stream("Maintenance/Snapshot", pb::Empty());
@@ -37,7 +29,7 @@ Result<void> receive_snapshot(Source& source, const Descriptor& file, const std:
         const Result<bool> has_more = source.read(stream, piece, monotonic_now() + snapshot_silence_max);
         if (!has_more) return has_more.error();
         if (!*has_more) return {};
-        if (!write_all(file, piece.blob())) return no_temporary_file(directory);
+        if (!write_whole(file.fd(), piece.blob())) return no_temporary_file(directory);
         received += piece.blob().size();
         progress.at(received >> 20, (received + piece.remaining_bytes()) >> 20);
         if (Result<void> uninterrupted = check_interruption(); !uninterrupted) return uninterrupted;

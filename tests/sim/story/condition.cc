@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "sim/number.h"
+#include "base/text.h"
 
 namespace kvbus::sim {
 namespace {
@@ -57,7 +57,7 @@ Result<bool> field_fits(std::string_view word, std::uint64_t number, const Node&
     if (word.starts_with("role=") && std::ranges::count(roles, *wanted) == 0)
         return Error{Code::malformed, fmt::format("the roles are {}", fmt::join(roles, ", "))};
     if (word[sign] == '=') return *value == *wanted;
-    const auto is = number_in(*value), bound = number_in(*wanted);
+    const auto is = parse_whole<std::uint64_t>(*value), bound = parse_whole<std::uint64_t>(*wanted);
     if (!is || !bound) return Error{Code::malformed, fmt::format("'{}' compares what is no number", word)};
     return word[sign] == '>' ? *is > *bound : *is < *bound;
 }
@@ -108,7 +108,7 @@ Result<std::optional<Names>> match(std::span<const std::string_view> words, std:
     const auto name = name_of_word(subject);
     const bool is_new = name && !names.values.contains(*name);
     const std::string named = name && !is_new ? names.values.at(*name) : std::string{subject};
-    if (const auto number = number_in(named);
+    if (const auto number = parse_whole<std::uint64_t>(named);
         !is_new && subject != "any" && (!number || *number < 1 || *number > nodes.size()))
         return Error{
             Code::malformed,

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.h"
 #include "recording/narrator.h"
 #include "scenario/violation.h"
 #include "sim/members.h"
-#include "sim/number.h"
 #include "sim/perform.h"
 #include "sim/story/act_sentences.h"
 #include "sim/story/labels.h"
@@ -28,7 +28,9 @@ using recording::Sentence;
 Sentence finding_sentence(Microseconds at, const std::string& finding) {
     const std::string first = finding.substr(0, finding.find('\n'));
     const std::vector<std::string_view> words = split(first);
-    const char* noun = words.size() < 2 || !number_in(words[0]) ? "" : words[1] == "and" ? "nodes " : "node ";
+    const char* noun = words.size() < 2 || !parse_whole<std::uint64_t>(words[0]) ? ""
+                       : words[1] == "and"                                       ? "nodes "
+                                                                                 : "node ";
     return {at, Sentence::Tone::finding, std::string{"The checker finds: "} + noun + first, ""};
 }
 

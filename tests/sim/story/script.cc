@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.h"
 #include "scenario/violation.h"
-#include "sim/number.h"
 #include "sim/perform.h"
 #include "sim/story/condition.h"
 #include "sim/story/labels.h"
@@ -25,7 +25,7 @@ using ScriptWords = std::span<const std::string_view>;
 constexpr std::uint64_t script_ms_max = 600'000;
 
 Result<Duration> milliseconds_in(std::string_view word) {
-    const auto number = number_in(word);
+    const auto number = parse_whole<std::uint64_t>(word);
     if (!number || *number > script_ms_max)
         return Error{Code::malformed, "a time is in milliseconds, 600000 at most"};
     return Duration{std::chrono::milliseconds{*number}};
@@ -136,7 +136,7 @@ Result<void> ScriptPlayer::wait(std::string_view text) {
 Result<bool> ScriptPlayer::holds(ScriptWords words, std::string_view text) {
     if (words.front() == "held" && words.size() == 1) return has_held_;
     if (words.front() == "answer") {
-        const auto client = words.size() > 1 ? number_in(words[1]) : std::nullopt;
+        const auto client = words.size() > 1 ? parse_whole<std::uint64_t>(words[1]) : std::nullopt;
         if (!client || !calls_.contains(*client))
             return Error{Code::malformed,
                          "not wait answer CLIENT [WORDS], of a client that has asked for something"};

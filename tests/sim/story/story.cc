@@ -10,8 +10,8 @@
 
 #include "base/nearest_name.h"
 #include "base/saved_text.h"
+#include "base/text.h"
 #include "sim/members.h"
-#include "sim/number.h"
 #include "sim/words.h"
 #include "simulated/mutants.h"
 
@@ -85,7 +85,7 @@ class StoryReader {
 
     std::string read_step(std::string_view rest) {
         const std::string_view when = rest.substr(0, rest.find_first_of(blanks));
-        const auto at = number_in(when);
+        const auto at = parse_whole<std::uint64_t>(when);
         if (when != "end" && (!at || *at > time_us_max)) return "not step AT_US TITLE, or step end TITLE";
         step_ = &story.steps.emplace_back(Step{.at = at ? static_cast<std::int64_t>(*at) : Step::at_the_end,
                                                .title = std::string{after(when, rest)}});
@@ -101,7 +101,7 @@ class StoryReader {
     // So that another act can follow at this time, and what comes of it can be seen.
     std::string rewind(std::string_view when) {
         constexpr std::uint64_t aftermath_us = 5'000'000;
-        const auto at = number_in(when);
+        const auto at = parse_whole<std::uint64_t>(when);
         if (!at || *at > story.plan.duration_us) return "not rewind AT_US, with a time up to duration_us";
         std::erase_if(story.plan.acts, [&](const Act& act) { return act.at > microseconds{*at}; });
         std::erase_if(story.steps, [&](const Step& step) {

@@ -22,6 +22,10 @@ TEST(BaseText, SeparatorsStandBetweenAllItems) {
 TEST(BaseText, ANumberMustFillTheTextAndFitItsType) {
     EXPECT_EQ(parse_whole<int>("-12"), -12);
     EXPECT_EQ(parse_whole<int>("fF", 16), 255);
+    EXPECT_EQ(parse_whole<std::uint64_t>("007"), 7U);
+    EXPECT_EQ(parse_whole<std::uint64_t>("18446744073709551615"), UINT64_MAX);
+    for (const char* word : {"", " 1", "1 ", "-1", "+1", "1.5", "0x10", "one", "18446744073709551616"})
+        EXPECT_FALSE(parse_whole<std::uint64_t>(word)) << word;
     for (const char* text : {"", " 1", "1 ", "+1", "-1", "1x", "256"})
         EXPECT_FALSE(parse_whole<std::uint8_t>(text)) << text;
 }

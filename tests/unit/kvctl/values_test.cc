@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include "bolt/etcd/protobuf.h"
 #include "unit/kvctl/value_checks.h"
 
 namespace kvbus::kvctl::values {
@@ -14,9 +15,8 @@ using testing::Not;
 
 std::string varint(std::uint64_t number) {
     std::string bytes;
-    for (; number >= 0x80; number >>= 7)
-        bytes += static_cast<char>(number | 0x80);
-    return bytes + static_cast<char>(number);
+    bolt::append_varint(bytes, number);
+    return bytes;
 }
 std::string number(std::uint64_t id, std::int64_t value) {
     return varint(id << 3) + varint(static_cast<std::uint64_t>(value));

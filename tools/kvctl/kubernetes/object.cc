@@ -70,18 +70,12 @@ std::optional<Node> parse_message(Fields known, std::string_view bytes) {
     return message;
 }
 
-void append_varint(std::string& out, std::uint64_t number) {
-    for (; number >= 0x80; number >>= 7)
-        out += static_cast<char>(number | 0x80);
-    out += static_cast<char>(number);
-}
-
 std::string encode_message(Fields known, const Node& message);
 
 void append_value(std::string& out, const ProtobufField& declared, const Node& value) {
     if (declared.form == Form::number) {
-        append_varint(out, declared.number << 3);
-        return append_varint(out, static_cast<std::uint64_t>(integer_in(value.text)));
+        bolt::append_varint(out, declared.number << 3);
+        return bolt::append_varint(out, static_cast<std::uint64_t>(integer_in(value.text)));
     }
     if (declared.form == Form::bytes) return bolt::append_bytes_field(out, declared.number, value.text);
     if (declared.form == Form::message)
