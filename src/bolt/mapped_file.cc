@@ -4,7 +4,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
-#include "net/descriptor.h"
+#include "base/descriptor.h"
 
 namespace kvbus::bolt {
 

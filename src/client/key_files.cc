@@ -13,8 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/descriptor.h"
 #include "base/write_and_sync.h"
-#include "net/descriptor.h"
 #include "zmq/curve.h"
 
 namespace kvbus::client {

@@ -10,8 +10,8 @@
 
 #include <kvbus/error.h>
 
+#include "base/descriptor.h"
 #include "base/time.h"
-#include "net/descriptor.h"
 #include "wire/addresses/etcd_url.h"
 
 struct bio_st;

@@ -10,10 +10,10 @@
 #include <netinet/in.h>
 
 #include "base/clock.h"
+#include "base/descriptor.h"
 #include "base/poll_set.h"
 #include "base/wake.h"
 #include "http/request_reader.h"
-#include "net/descriptor.h"
 #include "net/transfer.h"
 
 namespace kvbus::http {

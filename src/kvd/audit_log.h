@@ -7,8 +7,8 @@
 
 #include <kvbus/error.h>
 
+#include "base/descriptor.h"
 #include "base/log_writer.h"
-#include "net/descriptor.h"
 #include "node/node.h"
 
 namespace kvbus::kvd {

@@ -8,9 +8,9 @@
 
 #include <cstdint>
 
+#include "base/descriptor.h"
 #include "base/memory/block_cache.h"
 #include "base/time.h"
-#include "net/descriptor.h"
 #include "node/memory/budget.h"
 #include "node/ports.h"
 

@@ -5,12 +5,12 @@
 #include <optional>
 #include <vector>
 
+#include "base/descriptor.h"
 #include "kvd/running/host.h"
 #include "launcher/directory/data_directory.h"
 #include "launcher/exports/exporter.h"
 #include "launcher/peers/peer_network.h"
 #include "launcher/plan.h"
-#include "net/descriptor.h"
 
 namespace kvbus::launcher {
 

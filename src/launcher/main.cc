@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <sys/prctl.h>
 
+#include "base/descriptor.h"
 #include "base/invalid_input.h"
 #include "base/log.h"
 #include "base/standard_files.h"
@@ -25,7 +26,6 @@
 #include "launcher/etcd_host.h"
 #include "launcher/peers/peer_network.h"
 #include "launcher/plan.h"
-#include "net/descriptor.h"
 #include "process/signals.h"
 
 namespace {

@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "base/descriptor.h"
 #include "base/time.h"
-#include "net/descriptor.h"
 #include "wire/tcp_url.h"
 
 namespace kvbus {

@@ -12,7 +12,7 @@
 #include <sys/syscall.h>
 
 #include "base/check.h"
-#include "net/descriptor.h"
+#include "base/descriptor.h"
 
 namespace kvbus {
 

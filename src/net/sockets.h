@@ -6,8 +6,8 @@
 
 #include <kvbus/error.h>
 
+#include "base/descriptor.h"
 #include "base/link_timeouts.h"
-#include "net/descriptor.h"
 #include "wire/addresses/peer_address.h"
 
 namespace kvbus {

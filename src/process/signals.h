@@ -7,6 +7,8 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "base/descriptor.h"
+
 namespace kvbus {
 
 // The kvbus-etcd of release 0.19 starts its children with SIGTERM ignored, and stops them by SIGINT in the
@@ -24,20 +26,17 @@ class Signals {
         for (const int number : numbers)
             if (!is_ignored_sigterm(number)) sigaddset(&handled, number);
         sigprocmask(SIG_BLOCK, &handled, nullptr);
-        fd_ = signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC);
+        pending_ = Descriptor(signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC));
     }
-    ~Signals() { close(fd_); }
-    Signals(const Signals&) = delete;
-    Signals& operator=(const Signals&) = delete;
 
-    [[nodiscard]] int fd() const { return fd_; }
+    [[nodiscard]] int fd() const { return pending_.fd(); }
     [[nodiscard]] bool take() const {  // Returns whether a signal was pending.
         signalfd_siginfo signal{};
-        return read(fd_, &signal, sizeof signal) > 0;
+        return read(fd(), &signal, sizeof signal) > 0;
     }
 
   private:
-    int fd_ = -1;
+    Descriptor pending_;
 };
 
 // While this thread blocks on other machines and has nothing to save, SIGTERM and SIGINT end the process with

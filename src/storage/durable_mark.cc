@@ -38,13 +38,6 @@ Content content_of(std::uint64_t sequence) {
 
 }  // namespace
 
-DurableMark::DurableMark(DurableMark&& other) noexcept
-    : dir_(std::move(other.dir_)), fd_(std::exchange(other.fd_, -1)), sequence_(other.sequence_) {}
-
-DurableMark::~DurableMark() {
-    if (fd_ >= 0) close(fd_);
-}
-
 Result<DurableMark> DurableMark::open(const fs::path& dir) {
     const fs::path path = dir / file_name;
     int fd = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
@@ -69,7 +62,7 @@ Result<DurableMark> DurableMark::open(const fs::path& dir) {
 }
 
 Result<void> DurableMark::lock() const {
-    if (flock(fd_, LOCK_EX | LOCK_NB) == 0) return {};
+    if (flock(file_.fd(), LOCK_EX | LOCK_NB) == 0) return {};
     if (errno != EWOULDBLOCK) return system_error(dir_, "lock " + (dir_ / file_name).native(), errno);
     return Error{Code::in_use, fmt::format("another kvd uses {}; stop that one or choose another --data-dir",
                                            dir_.native())};
@@ -77,7 +70,7 @@ Result<void> DurableMark::lock() const {
 
 Result<void> DurableMark::load() {
     Content content{};
-    const ssize_t size = pread(fd_, content.data(), content.size(), 0);
+    const ssize_t size = pread(file_.fd(), content.data(), content.size(), 0);
     if (size < 0) return system_error(dir_, "read " + (dir_ / file_name).native(), errno);
 
     // A start that was cut short may leave it empty, before there was a database; by a power cut, it may have
@@ -105,7 +98,7 @@ void DurableMark::remove() const {
 
 Result<void> DurableMark::store(std::uint64_t sequence) {
     const Content content = content_of(sequence);
-    const ssize_t size = pwrite(fd_, content.data(), content.size(), 0);
+    const ssize_t size = pwrite(file_.fd(), content.data(), content.size(), 0);
     if (size == static_cast<ssize_t>(content.size())) {
         sequence_ = sequence;
         return {};
@@ -114,7 +107,7 @@ Result<void> DurableMark::store(std::uint64_t sequence) {
 }
 
 Result<void> DurableMark::sync() const {
-    if (fsync(fd_) != 0) return system_error(dir_, "sync " + (dir_ / file_name).native(), errno);
+    if (fsync(file_.fd()) != 0) return system_error(dir_, "sync " + (dir_ / file_name).native(), errno);
     return {};
 }
 

@@ -15,6 +15,8 @@
 
 #include <kvbus/error.h>
 
+#include "base/descriptor.h"
+
 namespace kvbus::storage {
 
 class DurableMark {
@@ -22,10 +24,6 @@ class DurableMark {
     // Opens and locks the mark; makes one in a directory that is unused, or made from a backup. Errors:
     // in_use, invalid_argument (the directory holds something else), damaged, io, no_space.
     [[nodiscard]] static Result<DurableMark> open(const std::filesystem::path& dir);
-
-    DurableMark(DurableMark&& other) noexcept;
-    DurableMark& operator=(DurableMark&&) = delete;
-    ~DurableMark();
 
     // Zero as long as nothing was durable.
     [[nodiscard]] std::uint64_t sequence() const { return sequence_; }
@@ -40,14 +38,14 @@ class DurableMark {
     void remove() const;
 
   private:
-    DurableMark(std::filesystem::path dir, int fd) : dir_(std::move(dir)), fd_(fd) {}
+    DurableMark(std::filesystem::path dir, int fd) : dir_(std::move(dir)), file_(fd) {}
     [[nodiscard]] Result<void> lock() const;
     [[nodiscard]] Result<void> load();
     [[nodiscard]] Result<void> store(std::uint64_t sequence);
     [[nodiscard]] Result<void> make_permanent() const;
 
     std::filesystem::path dir_;
-    int fd_;
+    Descriptor file_;
     std::uint64_t sequence_ = 0;
 };
 

@@ -13,13 +13,9 @@ namespace kvbus::storage {
 
 Result<File> File::open(std::filesystem::path path, int flags) {
     File file(std::move(path));
-    file.fd_ = ::open(file.path_.c_str(), flags | O_CLOEXEC, 0600);
-    if (file.fd_ < 0) return file.error("open");
+    file.descriptor_ = Descriptor(::open(file.path_.c_str(), flags | O_CLOEXEC, 0600));
+    if (!file.descriptor_) return file.error("open");
     return file;
-}
-
-File::~File() {
-    if (fd_ >= 0) close(fd_);
 }
 
 Error File::error(std::string_view verb) const {
@@ -30,7 +26,8 @@ Error File::error(std::string_view verb) const {
 Result<std::size_t> File::read(std::span<char> to, std::uint64_t offset) const {
     std::size_t done = 0;
     while (done < to.size()) {
-        const ssize_t got = pread(fd_, to.data() + done, to.size() - done, static_cast<off_t>(offset + done));
+        const ssize_t got =
+            pread(fd(), to.data() + done, to.size() - done, static_cast<off_t>(offset + done));
         if (got < 0 && errno == EINTR) continue;
         if (got < 0) return error("read");
         if (got == 0) break;
@@ -41,7 +38,7 @@ Result<std::size_t> File::read(std::span<char> to, std::uint64_t offset) const {
 
 Result<void> File::write(std::string_view bytes, std::uint64_t offset) const {
     while (!bytes.empty()) {
-        const ssize_t done = pwrite(fd_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+        const ssize_t done = pwrite(fd(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
         if (done < 0 && errno == EINTR) continue;
         if (done < 0) return error("write");
         bytes.remove_prefix(static_cast<std::size_t>(done));
@@ -51,12 +48,12 @@ Result<void> File::write(std::string_view bytes, std::uint64_t offset) const {
 }
 
 Result<void> File::truncate(std::uint64_t size) const {
-    if (ftruncate(fd_, static_cast<off_t>(size)) != 0) return error("shorten");
+    if (ftruncate(fd(), static_cast<off_t>(size)) != 0) return error("shorten");
     return {};
 }
 
 Result<void> File::sync() const {
-    if (fsync(fd_) != 0) return error("sync");
+    if (fsync(fd()) != 0) return error("sync");
     return {};
 }
 
@@ -64,18 +61,18 @@ void File::prefetch() const {
     constexpr off_t step = 1 << 20;  // The kernel takes no more at once than the disk's largest request.
     const auto bytes = size();
     for (off_t at = 0; bytes.ok() && at < static_cast<off_t>(*bytes); at += step)
-        posix_fadvise(fd_, at, step, POSIX_FADV_WILLNEED);
+        posix_fadvise(fd(), at, step, POSIX_FADV_WILLNEED);
 }
 
 Result<std::uint64_t> File::size() const {
     struct stat file {};
-    if (fstat(fd_, &file) != 0) return error("read");
+    if (fstat(fd(), &file) != 0) return error("read");
     return static_cast<std::uint64_t>(file.st_size);
 }
 
 bool File::takes_direct_io() const {
     struct statx file {};
-    if (statx(fd_, "", AT_EMPTY_PATH, STATX_DIOALIGN, &file) != 0 || (file.stx_mask & STATX_DIOALIGN) == 0)
+    if (statx(fd(), "", AT_EMPTY_PATH, STATX_DIOALIGN, &file) != 0 || (file.stx_mask & STATX_DIOALIGN) == 0)
         return false;
     const auto fits = [](std::uint32_t alignment) { return alignment > 0 && page_bytes % alignment == 0; };
     return fits(file.stx_dio_mem_align) && fits(file.stx_dio_offset_align);

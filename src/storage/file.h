@@ -9,6 +9,8 @@
 
 #include <kvbus/error.h>
 
+#include "base/descriptor.h"
+
 namespace kvbus::storage {
 
 constexpr std::size_t page_bytes = 4096;
@@ -17,10 +19,6 @@ class File {
   public:
     // `flags` as open(2) takes them. Errors, of all functions: no_space, io.
     [[nodiscard]] static Result<File> open(std::filesystem::path path, int flags);
-
-    File(File&& other) noexcept : path_(std::move(other.path_)), fd_(std::exchange(other.fd_, -1)) {}
-    File& operator=(File&&) = delete;
-    ~File();
 
     // Returns fewer bytes only at the end of the file.
     [[nodiscard]] Result<std::size_t> read(std::span<char> to, std::uint64_t offset) const;
@@ -36,14 +34,14 @@ class File {
     [[nodiscard]] bool takes_direct_io() const;
 
     [[nodiscard]] const std::filesystem::path& path() const { return path_; }
-    [[nodiscard]] int fd() const { return fd_; }
+    [[nodiscard]] int fd() const { return descriptor_.fd(); }
 
   private:
     explicit File(std::filesystem::path path) : path_(std::move(path)) {}
     [[nodiscard]] Error error(std::string_view verb) const;  // Reads errno.
 
     std::filesystem::path path_;
-    int fd_ = -1;
+    Descriptor descriptor_;
 };
 
 }  // namespace kvbus::storage

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/descriptor.h"
 #include "base/log.h"
 #include "storage/data_dir.h"
 #include "storage/errors.h"
@@ -81,15 +82,10 @@ struct SnapshotFiles::File {
     };
 
     File(std::uint64_t snapshot, fs::path at) : id(snapshot), path(std::move(at)) {}
-    ~File() {
-        if (fd >= 0) close(fd);
-    }
-    File(const File&) = delete;
-    File& operator=(const File&) = delete;
 
     std::uint64_t id;
     fs::path path;
-    int fd = -1;
+    Descriptor descriptor;
     std::uint64_t size = 0;
     bool is_listed = false;  // its directory knows of it, durably
     std::map<wire::ChunkName, Place> chunks;
@@ -115,22 +111,22 @@ Result<void> SnapshotFiles::open(std::uint64_t snapshot) {
     const auto [place, added] = files_.try_emplace(snapshot, snapshot, path_of(snapshot));
     KV_CHECK(added, "a snapshot is opened once");
     File& file = place->second;
-    file.fd = ::open(file.path.c_str(), O_RDWR | O_CLOEXEC);
-    if (file.fd < 0 && errno == ENOENT) {
+    file.descriptor = Descriptor(::open(file.path.c_str(), O_RDWR | O_CLOEXEC));
+    if (!file.descriptor && errno == ENOENT) {
         return Error{Code::damaged, fmt::format("the file {} is missing", file.path.filename().native())};
     }
-    if (file.fd < 0) return error(file, "open");
+    if (!file.descriptor) return error(file, "open");
     file.is_listed = true;
     return index(file);
 }
 
 Result<void> SnapshotFiles::index(File& file) const {
-    const off_t end = lseek(file.fd, 0, SEEK_END);
+    const off_t end = lseek(file.descriptor.fd(), 0, SEEK_END);
     if (end < 0) return error(file, "read");
     const auto bytes = static_cast<std::uint64_t>(end);
     while (file.size < bytes) {
         wire::ChunkHeaderBytes header_at{};
-        const bool got = read_at(file.fd, header_at.data(), header_at.size(), file.size);
+        const bool got = read_at(file.descriptor.fd(), header_at.data(), header_at.size(), file.size);
         if (!got && errno != 0) return error(file, "read");
         const auto header = wire::decode_chunk_header(header_at, file.id);
         if (!got || !header || header->size > bytes - file.size - wire::chunk_header_bytes) {
@@ -148,16 +144,17 @@ Result<void> SnapshotFiles::store(const wire::SnapshotChunk& chunk) {
     const auto [place, added] = files_.try_emplace(snapshot, snapshot, path_of(snapshot));
     File& file = place->second;
     if (added) {
-        file.fd = ::open(file.path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-        if (file.fd < 0) return error(file, "create");
+        file.descriptor = Descriptor(::open(file.path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+        if (!file.descriptor) return error(file, "create");
     }
     const wire::ChunkHeader header = wire::header_of(chunk);
     const wire::ChunkHeaderBytes head = wire::encode_chunk_header(header);
-    if (!write_at(file.fd, {head.data(), head.size()}, chunk.bytes, file.size)) return error(file, "write");
+    if (!write_at(file.descriptor.fd(), {head.data(), head.size()}, chunk.bytes, file.size))
+        return error(file, "write");
     const std::uint64_t begin = file.size;
     file.chunks[chunk.name] = {begin + wire::chunk_header_bytes, header.size, header.hash};
     file.size += wire::chunk_header_bytes + header.size;
-    if (!write_out(file.fd, begin, file.size - begin)) return error(file, "write");
+    if (!write_out(file.descriptor.fd(), begin, file.size - begin)) return error(file, "write");
     return {};
 }
 
@@ -165,7 +162,7 @@ Result<void> SnapshotFiles::sync(std::uint64_t snapshot) {
     const auto found = files_.find(snapshot);
     if (found == files_.end()) return {};
     File& file = found->second;
-    if (fdatasync(file.fd) != 0) return error(file, "sync");
+    if (fdatasync(file.descriptor.fd()) != 0) return error(file, "sync");
     if (file.is_listed) return {};
     if (auto synced = sync_directory(dir_); !synced.ok()) return synced;
     file.is_listed = true;
@@ -180,7 +177,7 @@ Result<std::string> SnapshotFiles::read(const wire::ChunkName& chunk) const {
     const auto place = file.chunks.find(chunk);
     if (place == file.chunks.end()) return bytes;
     bytes.resize(place->second.size);
-    const bool got = read_at(file.fd, bytes.data(), bytes.size(), place->second.offset);
+    const bool got = read_at(file.descriptor.fd(), bytes.data(), bytes.size(), place->second.offset);
     if (!got && errno != 0) return error(file, "read");
     if (!got || wire::hash_of(chunk, bytes) != place->second.hash) {
         return Error{Code::damaged,

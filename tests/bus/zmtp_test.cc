@@ -7,9 +7,9 @@
 #include <sys/un.h>
 
 #include "base/clock.h"
+#include "base/descriptor.h"
 #include "base/random.h"
 #include "bus/bridge/zmtp_connection.h"
-#include "net/descriptor.h"
 #include "zmq/socket.h"
 
 namespace kvbus::bus {

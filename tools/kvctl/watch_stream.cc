@@ -6,13 +6,13 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/descriptor.h"
 #include "base/text.h"
 #include "kvctl/contexts/inheritance.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/json_object.h"
 #include "kvctl/output.h"
 #include "kvctl/text_forms.h"
-#include "net/descriptor.h"
 
 namespace kvbus::kvctl {
 namespace {

@@ -5,9 +5,9 @@
 #include <fstream>
 #include <utility>
 
+#include "base/descriptor.h"
 #include "base/random.h"
 #include "client/extensions.h"
-#include "net/descriptor.h"
 #include "wire/backup.h"
 
 namespace kvbus::etcd {

@@ -22,11 +22,11 @@
 
 #include <kvbus/error.h>
 
+#include "base/descriptor.h"
 #include "launcher/directory/database_export.h"
 #include "launcher/directory/etcd_files.h"
 #include "launcher/directory/homes.h"
 #include "launcher/plan.h"
-#include "net/descriptor.h"
 #include "wire/socket_directory.h"
 
 namespace kvbus::launcher {

@@ -16,8 +16,8 @@
 #include <kvbus/error.h>
 #include <kvbus/types.h>
 
+#include "base/descriptor.h"
 #include "launcher/exports/export_file.h"
-#include "net/descriptor.h"
 #include "node/node.h"
 
 namespace kvbus::launcher {

@@ -7,6 +7,7 @@
 #include <sys/file.h>
 
 #include "base/clock.h"
+#include "base/descriptor.h"
 #include "base/log.h"
 #include "bolt/etcd/placeholder.h"
 #include "bolt/etcd/survey.h"
@@ -16,7 +17,6 @@
 #include "launcher/directory/homes.h"
 #include "launcher/directory/paths.h"
 #include "launcher/directory/stopped_etcd.h"
-#include "net/descriptor.h"
 #include "process/machine_memory.h"
 #include "storage/backup/etcd_snapshot.h"
 #include "storage/data_dir.h"

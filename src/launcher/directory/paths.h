@@ -6,7 +6,7 @@
 
 #include <fcntl.h>
 
-#include "net/descriptor.h"
+#include "base/descriptor.h"
 #include "storage/data_dir.h"
 
 namespace kvbus::launcher {

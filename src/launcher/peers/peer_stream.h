@@ -6,9 +6,9 @@
 #include <string>
 #include <string_view>
 
+#include "base/descriptor.h"
 #include "bus/bridge/network.h"
 #include "launcher/peers/peer_tls.h"
-#include "net/descriptor.h"
 
 namespace kvbus::launcher {
 

@@ -5,9 +5,9 @@
 
 #include <fcntl.h>
 
+#include "base/descriptor.h"
 #include "base/write_and_sync.h"
 #include "migration/progress.h"
-#include "net/descriptor.h"
 #include "process/interruption.h"
 
 namespace kvbus::migration {

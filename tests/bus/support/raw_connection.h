@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/descriptor.h"
 #include "base/time.h"
-#include "net/descriptor.h"
 
 namespace kvbus::bus::test {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "net/descriptor.h"
+#include "base/descriptor.h"
 
 namespace kvbus::harness {
 

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "net/descriptor.h"
+#include "base/descriptor.h"
 #include "process/spawn.h"
 #include "system/harness/wait.h"
 

@@ -7,7 +7,7 @@
 
 #include <kvbus/error.h>
 
-#include "net/descriptor.h"
+#include "base/descriptor.h"
 
 namespace kvbus::kvctl {
 

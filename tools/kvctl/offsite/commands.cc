@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 
+#include "base/descriptor.h"
 #include "client/extensions.h"
 #include "kvctl/add_command.h"
 #include "kvctl/commands.h"
@@ -11,7 +12,6 @@
 #include "kvctl/offsite/repository.h"
 #include "kvctl/text/rows.h"
 #include "kvctl/text_forms.h"
-#include "net/descriptor.h"
 
 namespace kvbus::kvctl {
 namespace offsite {

@@ -4,13 +4,13 @@
 #include <sstream>
 
 #include "base/clock.h"
+#include "base/descriptor.h"
 #include "compression/chunks.h"
 #include "kvctl/input.h"
 #include "kvctl/progress.h"
 #include "kvctl/range_pages.h"
 #include "kvctl/undo/past.h"
 #include "machine/past_ttl.h"
-#include "net/descriptor.h"
 #include "wire/backup.h"
 #include "wire/image_parts.h"
 
