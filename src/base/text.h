@@ -2,6 +2,7 @@
 #pragma once
 
 #include <charconv>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -45,6 +46,14 @@ template <class Integer>
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
     if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
     return number;
+}
+
+// All 16 digits, as hashes and ids are shown.
+[[nodiscard]] inline std::string padded_hex(std::uint64_t number) {
+    std::string text(16, '0');
+    for (auto digit = text.rbegin(); number != 0; number >>= 4)
+        *digit++ = "0123456789abcdef"[number & 15];
+    return text;
 }
 
 }  // namespace kvbus

@@ -1,7 +1,6 @@
 #include "linearizability/operation.h"
 
-#include <array>
-#include <cstdio>
+#include "base/escaping.h"
 
 namespace kvbus::linearizability {
 
@@ -31,18 +30,7 @@ std::string_view name_of(Outcome outcome) {
 
 std::string in_quotes(std::string_view text) {
     constexpr std::size_t shown_max = 48;
-    std::string out = "\"";
-    for (const char c : text.substr(0, shown_max)) {
-        const auto byte = static_cast<unsigned char>(c);
-        if (byte >= 0x20 && byte < 0x7f) {
-            out += c;
-            continue;
-        }
-        std::array<char, 5> escape{};
-        std::snprintf(escape.data(), escape.size(), "\\x%02x", byte);
-        out += escape.data();
-    }
-    out += '"';
+    std::string out = '"' + ascii_escaped(text.substr(0, shown_max), "") + '"';
     if (text.size() > shown_max) out += "... (" + std::to_string(text.size()) + " bytes)";
     return out;
 }

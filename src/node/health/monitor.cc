@@ -1,9 +1,9 @@
 #include "node/health/monitor.h"
 
 #include <algorithm>
-#include <cstdio>
 
 #include "base/log.h"
+#include "base/text.h"
 #include "node/membership/member_plan.h"
 
 namespace kvbus::node {
@@ -69,16 +69,10 @@ std::string describe_second_founding(const std::string& name, const std::string&
            "founded twice)";
 }
 
-std::string hex(std::uint64_t number) {
-    char text[17];
-    std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
-    return text;
-}
-
 std::string describe(const std::string& name, const Verifier::Difference& difference) {
     return "the state of member " + name + " differs from the cluster's at log index " +
-           std::to_string(difference.index.value) + " (hash " + hex(difference.own) + ", not " +
-           hex(difference.agreed) + "); " + std::string(corruption_advice);
+           std::to_string(difference.index.value) + " (hash " + padded_hex(difference.own) + ", not " +
+           padded_hex(difference.agreed) + "); " + std::string(corruption_advice);
 }
 
 }  // namespace
@@ -162,7 +156,7 @@ void HealthMonitor::on_other_founding(Instant now, const wire::PeerFrame& frame)
     } else if (const auto* greeting = std::get_if<wire::Greeting>(&frame.body)) {
         other_foundings_.greeted(now, from, *greeting);
     } else if (!other_foundings_.contains(from)) {
-        other_foundings_.greeted(now, from, {.name = "member " + hex(from.value)});
+        other_foundings_.greeted(now, from, {.name = "member " + padded_hex(from.value)});
     }
 }
 

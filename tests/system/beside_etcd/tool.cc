@@ -8,6 +8,7 @@
 
 #include <signal.h>
 
+#include "base/text.h"
 #include "system/harness/wait.h"
 
 namespace kvbus::beside_etcd {
@@ -22,12 +23,6 @@ std::uint64_t from_hex(const std::string& text) {
     std::uint64_t number = 0;
     std::from_chars(text.data(), text.data() + text.size(), number, 16);
     return number;
-}
-
-std::string to_hex(std::uint64_t number) {
-    char text[17];
-    std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
-    return text;
 }
 
 }  // namespace
@@ -74,7 +69,7 @@ void Tool::remember(const std::string& variable, const std::string& out) {
     if (std::regex_search(out, parts, simple)) {
         leases_[variable] = parts[1];
     } else if (std::regex_search(out, parts, json)) {
-        leases_[variable] = to_hex(std::stoull(parts[1]));
+        leases_[variable] = padded_hex(std::stoull(parts[1]));
     } else {
         throw harness::Failure(name_ + " prints no lease id: " + out);
     }

@@ -33,9 +33,6 @@ class Membership : public ::testing::Test {
                 .name = name,
                 .peer_url = "tcp://" + name + ":4371"};
     }
-    [[nodiscard]] static Code code_of(const std::vector<wire::Reply>& replies) {
-        return error_in(replies).code;
-    }
     void write(int node) {
         cluster.request(node, "writer", put(++id_, "key", "value", no_session, 0));
         cluster.advance(milliseconds{20});
@@ -59,10 +56,10 @@ TEST_F(Membership, ANewNodeJoinsThroughAFollowerAndVotesOnceItHasCaughtUp) {
     cluster.request(fourth, "early", get(1, "key", true));
     cluster.advance(milliseconds{1});
     const auto refused = cluster.replies(fourth, "early");
-    ASSERT_EQ(code_of(refused), Code::unavailable) << "not that there is no such key";
+    ASSERT_EQ(error_in(refused).code, Code::unavailable) << "not that there is no such key";
 
     const auto replies = ask(3, adding(fourth));
-    ASSERT_EQ(code_of(replies), Code::ok);
+    ASSERT_EQ(error_in(replies).code, Code::ok);
     EXPECT_THAT(std::get<wire::MembersReply>(replies[0].body).members, SizeIs(4));
     cluster.advance(seconds{1});
     EXPECT_THAT(voters(fourth), SizeIs(4));
@@ -75,18 +72,18 @@ TEST_F(Membership, ALearnerSaysInItsStatusThatItIsOne) {
     const int fourth = cluster.join();
     MemberChange add = adding(fourth);
     add.stays_learner = true;
-    ASSERT_EQ(code_of(ask(1, add, seconds{2})), Code::ok);
+    ASSERT_EQ(error_in(ask(1, add, seconds{2})).code, Code::ok);
     EXPECT_TRUE(status(fourth).is_learner);
     EXPECT_EQ(status(fourth).role, "follower");
     EXPECT_FALSE(status(2).is_learner);
 
-    ASSERT_EQ(code_of(ask(1, {.kind = MemberChangeKind::promote, .member = add.member})), Code::ok);
+    ASSERT_EQ(error_in(ask(1, {.kind = MemberChangeKind::promote, .member = add.member})).code, Code::ok);
     EXPECT_FALSE(status(fourth).is_learner);
 }
 
 TEST_F(Membership, AJoinedNodeFindsItsPlaceAgainAfterACrash) {
     const int fourth = cluster.join();
-    ASSERT_EQ(code_of(ask(1, adding(fourth))), Code::ok);
+    ASSERT_EQ(error_in(ask(1, adding(fourth))).code, Code::ok);
     cluster.advance(seconds{1});
     cluster.restart(fourth);
     cluster.advance(seconds{1});
@@ -95,7 +92,7 @@ TEST_F(Membership, AJoinedNodeFindsItsPlaceAgainAfterACrash) {
 }
 
 TEST_F(Membership, WhoIsRemovedIsToldAndTheOthersGoOn) {
-    ASSERT_EQ(code_of(ask(2, {.kind = MemberChangeKind::remove, .member = NodeId{3}})), Code::ok);
+    ASSERT_EQ(error_in(ask(2, {.kind = MemberChangeKind::remove, .member = NodeId{3}})).code, Code::ok);
     EXPECT_TRUE(cluster.node(3).is_removed());
     EXPECT_FALSE(cluster.node(3).serving());
     EXPECT_FALSE(cluster.node(1).is_removed());
@@ -106,7 +103,7 @@ TEST_F(Membership, WhoIsRemovedIsToldAndTheOthersGoOn) {
 // It was away when that happened, and everything that it knows says otherwise.
 TEST_F(Membership, WhoWasRemovedWhileItWasAwayLearnsItWhenItComesBack) {
     cluster.cut(3);
-    ASSERT_EQ(code_of(ask(1, {.kind = MemberChangeKind::remove, .member = NodeId{3}})), Code::ok);
+    ASSERT_EQ(error_in(ask(1, {.kind = MemberChangeKind::remove, .member = NodeId{3}})).code, Code::ok);
     cluster.advance(seconds{40});
     EXPECT_FALSE(cluster.node(3).is_removed());
     const auto term = cluster.node(1).core().role().term;
@@ -117,21 +114,22 @@ TEST_F(Membership, WhoWasRemovedWhileItWasAwayLearnsItWhenItComesBack) {
 }
 
 TEST_F(Membership, ALeaderThatIsRemovedHandsOver) {
-    ASSERT_EQ(code_of(ask(1, {.kind = MemberChangeKind::remove, .member = NodeId{1}})), Code::ok);
+    ASSERT_EQ(error_in(ask(1, {.kind = MemberChangeKind::remove, .member = NodeId{1}})).code, Code::ok);
     EXPECT_TRUE(cluster.node(1).is_removed());
     write(2);
 }
 
 TEST_F(Membership, AnotherLeaderIsToBeHad) {
-    ASSERT_EQ(code_of(ask(2, {.kind = MemberChangeKind::lead, .member = NodeId{3}})), Code::ok);
+    ASSERT_EQ(error_in(ask(2, {.kind = MemberChangeKind::lead, .member = NodeId{3}})).code, Code::ok);
     EXPECT_EQ(cluster.node(3).core().role().kind, raft::RoleKind::leader);
-    EXPECT_EQ(code_of(ask(2, {.kind = MemberChangeKind::lead, .member = NodeId{3}})), Code::ok);
-    EXPECT_EQ(code_of(ask(2, {.kind = MemberChangeKind::lead, .member = NodeId{9}})), Code::invalid_argument);
+    EXPECT_EQ(error_in(ask(2, {.kind = MemberChangeKind::lead, .member = NodeId{3}})).code, Code::ok);
+    EXPECT_EQ(error_in(ask(2, {.kind = MemberChangeKind::lead, .member = NodeId{9}})).code,
+              Code::invalid_argument);
 }
 
 TEST_F(Membership, AChangeThatTheLeaderRefusesIsAnsweredThroughAFollowerToo) {
     for (const int node : {1, 2})
-        EXPECT_EQ(code_of(ask(node, {.kind = MemberChangeKind::remove, .member = NodeId{9}})),
+        EXPECT_EQ(error_in(ask(node, {.kind = MemberChangeKind::remove, .member = NodeId{9}})).code,
                   Code::member_not_found);
     EXPECT_THAT(voters(1), SizeIs(3));
 }
@@ -141,19 +139,19 @@ TEST_F(Membership, AChangeWaitsForAVoterThatHasJustReturned) {
     cluster.advance(milliseconds{600});
     const MemberChange removal{.kind = MemberChangeKind::remove, .member = NodeId{3}};
     for (const int node : {1, 3})
-        EXPECT_EQ(code_of(ask(node, removal)), Code::quorum_at_risk);
+        EXPECT_EQ(error_in(ask(node, removal)).code, Code::quorum_at_risk);
 
     EXPECT_THAT(ask(1, removal, milliseconds{150}), IsEmpty());
     cluster.heal();
     cluster.advance(milliseconds{600});
-    EXPECT_EQ(code_of(cluster.replies(1, "operator")), Code::ok);
+    EXPECT_EQ(error_in(cluster.replies(1, "operator")).code, Code::ok);
     EXPECT_THAT(voters(1), SizeIs(2));
 }
 
 TEST_F(Membership, WithoutALeaderNothingChangesAndThatIsSaid) {
     cluster.cut(1);
     cluster.cut(2);
-    EXPECT_EQ(code_of(ask(3, adding(4))), Code::timeout);
+    EXPECT_EQ(error_in(ask(3, adding(4))).code, Code::timeout);
     cluster.heal();
     cluster.advance(seconds{3});
     EXPECT_THAT(voters(3), SizeIs(3));
@@ -163,9 +161,9 @@ TEST_F(Membership, WhoCannotReadTheLogIsToldBeforeItJoins) {
     MemberChange older = adding(cluster.join());
     cluster.advance(seconds{1});
     older.reads_level = 1;
-    EXPECT_EQ(code_of(ask(2, older)), Code::unsupported);
+    EXPECT_EQ(error_in(ask(2, older)).code, Code::unsupported);
     older.reads_level = machine::level_newest.value;
-    EXPECT_EQ(code_of(ask(2, older)), Code::ok);
+    EXPECT_EQ(error_in(ask(2, older)).code, Code::ok);
 }
 
 // Both the old and the new voters are asked, whoever leads: the answer may come from the next leader.
@@ -179,7 +177,7 @@ TEST_F(Membership, AChangeOutlivesTheLeaderThatBeganIt) {
     cluster.advance(seconds{3});
     cluster.heal();
     cluster.advance(seconds{2});
-    EXPECT_EQ(code_of(cluster.replies(2, "operator")), Code::ok);
+    EXPECT_EQ(error_in(cluster.replies(2, "operator")).code, Code::ok);
     EXPECT_THAT(voters(2), ElementsAre(NodeId{1}, NodeId{2}));
 }
 

@@ -11,10 +11,6 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-Code code_of(const wire::Reply& reply) {
-    return error_in(reply).code;
-}
-
 Revision revision_of(const wire::Reply& reply) {
     return std::get<machine::Outcome>(reply.body).revision;
 }
@@ -58,7 +54,7 @@ TEST(Node, AWriteIsAnsweredOnlyWhenAMajorityHasItOnDisk) {
     cluster.settle();
     const auto replies = cluster.replies(1, "c");
     ASSERT_EQ(replies.size(), 1U);
-    EXPECT_EQ(code_of(replies[0]), Code::ok);
+    EXPECT_EQ(error_in(replies[0]).code, Code::ok);
     EXPECT_EQ(revision_of(replies[0]), Revision{2});
     EXPECT_EQ(replies[0].head.header.leader, NodeId{1});
 }
@@ -110,7 +106,7 @@ TEST(Node, AReqSocketMayNotSendTwoRequestsAtOnce) {
     cluster.settle();
     const auto replies = cluster.replies(1, "c");
     ASSERT_EQ(replies.size(), 1U);
-    EXPECT_EQ(code_of(replies[0]), Code::malformed);
+    EXPECT_EQ(error_in(replies[0]).code, Code::malformed);
     EXPECT_EQ(cluster.node(1).machine().revision(), Revision{1}) << "neither was applied";
 }
 
@@ -135,7 +131,7 @@ TEST(Node, AFollowerForwardsAWriteAndAnswersItself) {
     const auto replies = cluster.replies(3, "c");
     ASSERT_EQ(replies.size(), 1U);
     EXPECT_EQ(replies[0].head.id, 5U);
-    EXPECT_EQ(code_of(replies[0]), Code::ok);
+    EXPECT_EQ(error_in(replies[0]).code, Code::ok);
     EXPECT_EQ(replies[0].head.header.node, NodeId{3});
     EXPECT_EQ(replies[0].head.header.leader, NodeId{1}) << "so that the client can go there next time";
 }
@@ -190,7 +186,7 @@ TEST(Node, AWriteWithoutAQuorumIsUnknownNeverFailed) {
     cluster.advance(seconds{6});
     const auto replies = cluster.replies(1, "c");
     ASSERT_EQ(replies.size(), 1U);
-    EXPECT_EQ(code_of(replies[0]), Code::outcome_unknown);
+    EXPECT_EQ(error_in(replies[0]).code, Code::outcome_unknown);
 }
 
 TEST(Node, WithoutALeaderAWriteWaitsAndIsThenCertainlyNotApplied) {
@@ -205,7 +201,7 @@ TEST(Node, WithoutALeaderAWriteWaitsAndIsThenCertainlyNotApplied) {
     cluster.advance(milliseconds{100});
     const auto replies = cluster.replies(1, "c");
     ASSERT_EQ(replies.size(), 1U);
-    EXPECT_EQ(code_of(replies[0]), Code::unavailable);
+    EXPECT_EQ(error_in(replies[0]).code, Code::unavailable);
 }
 
 TEST(Node, AWriteThatWaitedForALeaderIsAppliedOnceThereIsOne) {
@@ -214,7 +210,7 @@ TEST(Node, AWriteThatWaitedForALeaderIsAppliedOnceThereIsOne) {
     cluster.elect(1);
     const auto replies = cluster.replies(3, "c");
     ASSERT_EQ(replies.size(), 1U);
-    EXPECT_EQ(code_of(replies[0]), Code::ok);
+    EXPECT_EQ(error_in(replies[0]).code, Code::ok);
 }
 
 TEST(Node, ARetryAtAnotherNodeIsAppliedOnce) {
@@ -242,7 +238,7 @@ TEST(Node, ALostForwardIsSentAgainWhenItHasASession) {
     cluster.advance(milliseconds{1200});
     const auto replies = cluster.replies(3, "c");
     ASSERT_EQ(replies.size(), 1U);
-    EXPECT_EQ(code_of(replies[0]), Code::ok);
+    EXPECT_EQ(error_in(replies[0]).code, Code::ok);
 }
 
 TEST(Node, ALostForwardWithoutASessionIsSentAgainInTheNodesOwn) {
@@ -256,7 +252,7 @@ TEST(Node, ALostForwardWithoutASessionIsSentAgainInTheNodesOwn) {
     cluster.advance(seconds{6});
     const auto replies = cluster.replies(3, "c");
     ASSERT_EQ(replies.size(), 1U);
-    EXPECT_EQ(code_of(replies[0]), Code::ok);
+    EXPECT_EQ(error_in(replies[0]).code, Code::ok);
     EXPECT_EQ(cluster.node(1).machine().revision(), Revision{2}) << "applied exactly once";
 }
 
@@ -268,7 +264,7 @@ TEST(Node, ALeaderThatLosesItsOfficeSaysSoAtOnce) {
     cluster.advance(milliseconds{2500});
     const auto replies = cluster.replies(1, "c");
     ASSERT_EQ(replies.size(), 1U) << "well before the deadline of five seconds";
-    EXPECT_EQ(code_of(replies[0]), Code::outcome_unknown);
+    EXPECT_EQ(error_in(replies[0]).code, Code::outcome_unknown);
 }
 
 TEST(Node, AFullDiskRefusesWritesAndServesReads) {
@@ -280,12 +276,12 @@ TEST(Node, AFullDiskRefusesWritesAndServesReads) {
     cluster.settle();
     const auto replies = cluster.replies(1, "c");
     ASSERT_EQ(replies.size(), 2U);
-    EXPECT_EQ(code_of(replies[0]), Code::no_space);
-    EXPECT_EQ(code_of(replies[1]), Code::ok);
+    EXPECT_EQ(error_in(replies[0]).code, Code::no_space);
+    EXPECT_EQ(error_in(replies[1]).code, Code::ok);
     cluster.disk(1).free_bytes = std::uint64_t{1} << 40;
     cluster.request(1, "c", put(3, "k", "v"));
     cluster.settle();
-    EXPECT_EQ(code_of(cluster.replies(1, "c").at(0)), Code::ok) << "the alarm clears by itself";
+    EXPECT_EQ(error_in(cluster.replies(1, "c").at(0)).code, Code::ok) << "the alarm clears by itself";
 }
 
 TEST(Node, TooMuchAtOnceIsRefusedEarly) {
@@ -298,14 +294,14 @@ TEST(Node, TooMuchAtOnceIsRefusedEarly) {
     cluster.settle();
     const auto refused = cluster.replies(1, "c");
     ASSERT_EQ(refused.size(), 2U);
-    EXPECT_EQ(code_of(refused[0]), Code::overloaded);
+    EXPECT_EQ(error_in(refused[0]).code, Code::overloaded);
     for (const int follower : {2, 3})
         cluster.disk(follower).held = false;
     cluster.settle();
     EXPECT_EQ(cluster.replies(1, "c").size(), 10U);
     cluster.request(1, "c", put(13, "k", "v"));
     cluster.settle();
-    EXPECT_EQ(code_of(cluster.replies(1, "c").at(0)), Code::ok) << "what was answered counts no longer";
+    EXPECT_EQ(error_in(cluster.replies(1, "c").at(0)).code, Code::ok) << "what was answered counts no longer";
 }
 
 TEST(Node, GarbageChangesNothingButACounter) {

@@ -4,12 +4,11 @@
 #include <array>
 
 #include "base/text.h"
-#include "kvctl/text_forms.h"
 
 namespace kvbus::kvctl::offsite {
 namespace {
 
-constexpr std::size_t index_digits = 20, id_digits = 16, part_digits = 6;
+constexpr std::size_t index_digits = 20, part_digits = 6;
 constexpr std::uint64_t time_max = std::uint64_t{1} << 47;  // The year 6429.
 
 std::string padded(const std::string& digits, std::size_t width) {
@@ -18,10 +17,6 @@ std::string padded(const std::string& digits, std::size_t width) {
 
 std::string index_text(Index index) {
     return padded(std::to_string(index.value), index_digits);
-}
-
-std::string id_text(std::uint64_t id) {
-    return padded(hex_number(id), id_digits);
 }
 
 // The fields of a name. A wrong one reads as 0: the caller writes the name again, and compares it.
@@ -50,7 +45,7 @@ bool Segment::continues(wire::LogPlace place) const {
 }
 
 std::string folder_of(ClusterId cluster, std::uint64_t founding) {
-    return id_text(cluster.value) + '-' + id_text(founding) + '/';
+    return padded_hex(cluster.value) + '-' + padded_hex(founding) + '/';
 }
 
 bool is_cluster_folder(std::string_view name) {
@@ -61,10 +56,10 @@ bool is_cluster_folder(std::string_view name) {
 
 std::string name_of(const Base& base, std::uint64_t part, bool is_last) {
     const std::array<std::string, 8> fields{index_text(base.place.index),
-                                            id_text(base.place.epoch),
+                                            padded_hex(base.place.epoch),
                                             std::to_string(base.time.count()),
                                             std::to_string(base.revision.value),
-                                            id_text(base.uploader),
+                                            padded_hex(base.uploader),
                                             base.starts_chain ? "start" : "next",
                                             padded(std::to_string(part), part_digits),
                                             is_last ? "last" : "more"};
@@ -74,8 +69,8 @@ std::string name_of(const Base& base, std::uint64_t part, bool is_last) {
 std::string name_of(const Segment& segment) {
     const std::array fields{
         index_text(segment.last.index),       std::to_string(segment.after.index.value + 1),
-        id_text(segment.last.epoch),          id_text(segment.after.epoch),
-        std::to_string(segment.time.count()), id_text(segment.uploader)};
+        padded_hex(segment.last.epoch),       padded_hex(segment.after.epoch),
+        std::to_string(segment.time.count()), padded_hex(segment.uploader)};
     return joined_by(fields, "-") + (segment.is_encrypted ? ".kva.age" : ".kva");
 }
 
