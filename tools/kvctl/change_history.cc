@@ -63,14 +63,14 @@ Result<Revision> now(Client& client, const HistoryRange& range) {
     return range.last ? std::min(range.last, asked->header.revision) : asked->header.revision;
 }
 
+}  // namespace
+
 Result<Revision> compacted_revision(Client& client, const std::string& readable_key) {
     const Result<GetResult> first = client.get(readable_key, {.count_only = true, .revision = Revision{1}});
     if (first) return Revision{};
     if (first.error().code != Code::compacted) return first.error();
     return Revision{first.error().first_revision};
 }
-
-}  // namespace
 
 Result<void> read_history(HistorySource& source, const HistoryRange& range, const VisitChanges& visit) {
     Client& client = source.client();

@@ -38,4 +38,7 @@ struct HistoryRange {
                                                                       const wire::DiskHistoryRequest& request,
                                                                       const VisitChanges& visit);
 
+// The oldest revision in memory, or none if nothing is compacted.
+[[nodiscard]] Result<Revision> compacted_revision(Client& client, const std::string& readable_key);
+
 }  // namespace kvbus::kvctl

@@ -6,6 +6,8 @@
 
 #include <sodium.h>
 
+#include "base/text.h"
+
 namespace kvbus::kvctl {
 std::string base64(std::string_view bytes) {
     constexpr int variant = sodium_base64_VARIANT_ORIGINAL;
@@ -23,8 +25,7 @@ std::string hex_number(std::uint64_t number) {
 }
 
 std::string lease_text(LeaseId lease) {
-    const std::string digits = hex_number(lease.value);
-    return std::string(16 - digits.size(), '0') + digits;
+    return padded_hex(lease.value);
 }
 
 std::string seconds_text(std::chrono::milliseconds time) {

@@ -11,6 +11,7 @@
 #include "system/beside_etcd/script.h"
 #include "system/beside_etcd/tool.h"
 #include "system/harness/cluster.h"
+#include "system/harness/program.h"
 #include "system/harness/table.h"
 
 namespace {
@@ -26,19 +27,12 @@ struct Options {
     bool show = false;
 };
 
-std::optional<int> parse(Options& options, int argc, char** argv) {
-    CLI::App app{"Runs command lines with etcdctl and with kvctl and compares what comes of them."};
+void add_options(CLI::App& app, Options& options) {
     app.add_option("--etcd", options.etcd, "etcd 3.4")->capture_default_str();
     app.add_option("--etcdctl", options.etcdctl, "etcdctl 3.4")->capture_default_str();
     app.add_option("--commands", options.commands, "The command lines")->required();
     app.add_option("--differences", options.differences, "The differences that are meant")->required();
     app.add_flag("--show", options.show, "Show all answers, not only those that differ");
-    try {
-        app.parse(argc, argv);
-    } catch (const CLI::ParseError& error) {
-        return app.exit(error);
-    }
-    return std::nullopt;
 }
 
 // Takes the listed differences of a line away from a pair of answers, and tells which were none.
@@ -81,8 +75,9 @@ void print(const std::string& tool, const Answer& answer) {
     }
 }
 
-void compare(const Options& options, const Script& script, const std::string& form, Tally& tally) {
-    harness::TestDir dir("beside-etcd");
+void compare(const Options& options, const Script& script, const std::string& form, Tally& tally,
+             const harness::TestDir& parent) {
+    harness::TestDir dir(form, parent.path());
     Etcd etcd(dir, options.etcd);
     // With a history on disk, kvctl also reads the revisions that are compacted.
     harness::Cluster cluster(dir, {.nodes = 1, .flags = {"--disk-history=off"}});
@@ -114,11 +109,11 @@ void compare(const Options& options, const Script& script, const std::string& fo
     cluster.must_run(0);
 }
 
-bool run(const Options& options) {
+bool run(const Options& options, const harness::TestDir& parent) {
     const auto script = read_script(options.commands, options.differences);
     Tally tally;
     for (const std::string form : forms)
-        compare(options, script, form, tally);
+        compare(options, script, form, tally, parent);
     harness::print_rows({{"command lines", std::to_string(script.lines.size())},
                          {"output formats", std::to_string(forms.size())},
                          {"answers compared", std::to_string(tally.compared)},
@@ -131,12 +126,7 @@ bool run(const Options& options) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    Options options;
-    if (const auto status = parse(options, argc, argv)) return *status;
-    try {
-        return run(options) ? 0 : 1;
-    } catch (const harness::Failure& failure) {
-        std::printf("FAILED: %s\n", failure.what());
-    }
-    return 1;
+    return harness::run_program(
+        argc, argv, "beside-etcd",
+        "Runs command lines with etcdctl and with kvctl and compares what comes of them.", add_options, run);
 }

@@ -9,6 +9,8 @@
 
 namespace kvbus::endurance {
 
+[[nodiscard]] std::string range_request(std::uint64_t id, std::string_view key, std::string_view range_end);
+
 // A client that asks for more than it takes in.
 class SlowReader {
   public:

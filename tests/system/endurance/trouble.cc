@@ -19,26 +19,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
-std::uint16_t port_of(const harness::Cluster& cluster, int node) {
-    const std::string url = cluster.client_url(node);
-    return static_cast<std::uint16_t>(std::stoi(url.substr(url.rfind(':') + 1)));
-}
-
-std::string range_request(std::string_view key, std::string_view range_end) {
-    std::string bytes;
-    wire::append_request(bytes, {.id = 1,
-                                 .timeout_ms = 0,
-                                 .body = wire::RangeRequest{.query = {.key = key, .range_end = range_end}}});
-    return bus::test::zmtp_frame(bytes, false);
-}
-
 class KilledHeartbeats final : public Trouble {
   public:
     void go_on(harness::Cluster& cluster) override {
         for (int i = 0; i < 5; ++i) {
             const int node = next_++ % cluster.size();
             cluster.must_run(node);
-            bus::test::RawConnection client(port_of(cluster, node));
+            bus::test::RawConnection client(cluster.client_port(node));
             if (client.shake_hands("DEALER")) (void)client.send(load_);
             client.reset();
         }
@@ -49,7 +36,7 @@ class KilledHeartbeats final : public Trouble {
         const std::string ping("\x04\x07\4PING\0\0", 9);
         std::string all;
         for (int i = 0; i < 600; ++i)
-            all += range_request("load/1", {}) + ping;
+            all += bus::test::zmtp_frame(range_request(1, "load/1", {}), false) + ping;
         return all;
     }
     const std::string load_ = load();
@@ -127,7 +114,7 @@ class NoDescriptors final : public Trouble {
     }
     void go_on(harness::Cluster& cluster) override {
         for (int i = 0; i < 100; ++i)
-            idle_.push_back(bus::test::knock(port_of(cluster, i % cluster.size())));
+            idle_.push_back(bus::test::knock(cluster.client_port(i % cluster.size())));
         if (idle_.size() > 3000) idle_.clear();
     }
     void end(harness::Cluster& /*cluster*/) override { idle_.clear(); }
@@ -175,7 +162,8 @@ class SlowReaders final : public Trouble {
                 !put.ok())
                 throw harness::Failure("put: " + put.error().message);
         for (int i = 0; i < 60; ++i)
-            readers_.emplace_back(port_of(cluster, i % cluster.size()), range_request("large/", "large0"));
+            readers_.emplace_back(cluster.client_port(i % cluster.size()),
+                                  bus::test::zmtp_frame(range_request(1, "large/", "large0"), false));
     }
     void go_on(harness::Cluster& /*cluster*/) override {
         const bool ask = ++turns_ % 10 == 1;

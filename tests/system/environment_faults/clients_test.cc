@@ -9,6 +9,7 @@
 #include <sys/resource.h>
 
 #include "bus/support/raw_connection.h"
+#include "system/endurance/crowd.h"
 #include "system/longevity/figures.h"
 #include "system/system_test.h"
 #include "wire/client_frames.h"
@@ -46,13 +47,7 @@ class ClientsTest : public SystemTest {
     std::unique_ptr<Client> client_;
 };
 
-std::string range_request(std::uint64_t id, std::string_view key, std::string_view range_end) {
-    std::string bytes;
-    wire::append_request(bytes, {.id = id,
-                                 .timeout_ms = 0,
-                                 .body = wire::RangeRequest{.query = {.key = key, .range_end = range_end}}});
-    return bytes;
-}
+using endurance::range_request;
 
 // ZMTP 3.1: a command, which libzmq answers at once.
 std::string ping() {

@@ -20,6 +20,7 @@
 #include "system/harness/process.h"
 #include "system/harness/test_dir.h"
 #include "system/harness/wait.h"
+#include "wire/tcp_url.h"
 
 namespace kvbus::harness {
 

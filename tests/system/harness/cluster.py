@@ -114,6 +114,9 @@ class Cluster:
     def eventually(self, script: str) -> None:
         wait_for(lambda: self.attempt(script).returncode == 0, lambda: f"{self.attempt(script)}{self.logs()}")
 
+    def revision(self) -> int:
+        return int(json.loads(self.sh("kvctl get none -w json"))["header"]["revision"])
+
     def log(self, name: str) -> str:
         return (self.dir / f"{name}.log").read_text(errors="replace")
 

@@ -15,12 +15,8 @@ namespace kvbus::powercut {
 Promises::Promises(const std::string& file) {
     if (file.empty()) return;
     load(file);
-    file_ = open(file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    if (file_ < 0) harness::fail_with_errno("open " + file);
-}
-
-Promises::~Promises() {
-    if (file_ >= 0) close(file_);
+    file_ = Descriptor(open(file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+    if (!file_) harness::fail_with_errno("open " + file);
 }
 
 std::string Promises::name(std::uint32_t key) {
@@ -90,12 +86,12 @@ void Promises::forget() {
 // One system call for each, so that it is there when this process is killed. A kernel that is cut may have
 // written just one of two pages, so all lines have a size that divides a page.
 void Promises::note(char what, std::uint32_t key, std::uint64_t number) const {
-    if (file_ < 0) return;
+    if (!file_) return;
     constexpr ssize_t line_bytes = 16;
     std::array<char, 64> line{};
     std::snprintf(line.data(), line.size(), "%c %3u %9llu\n", what, key,
                   static_cast<unsigned long long>(number));
-    if (write(file_, line.data(), line_bytes) != line_bytes)
+    if (write(file_.fd(), line.data(), line_bytes) != line_bytes)
         harness::fail_with_errno("note what was promised");
 }
 

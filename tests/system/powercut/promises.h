@@ -12,6 +12,7 @@
 
 #include <kvbus/types.h>
 
+#include "base/descriptor.h"
 #include "system/harness/violations.h"
 
 namespace kvbus::powercut {
@@ -22,9 +23,6 @@ class Promises {
 
     // With a `file` they outlive this process: it holds those of an earlier one, or is made.
     explicit Promises(const std::string& file = {});
-    ~Promises();
-    Promises(const Promises&) = delete;
-    Promises& operator=(const Promises&) = delete;
 
     [[nodiscard]] static std::string prefix() { return "k/"; }
     [[nodiscard]] static std::string name(std::uint32_t key);
@@ -51,7 +49,7 @@ class Promises {
     mutable std::mutex mutex_;
     std::vector<Key> keys_ = std::vector<Key>(keys);
     std::uint64_t acknowledged_ = 0;
-    int file_ = -1;
+    Descriptor file_;
 };
 
 }  // namespace kvbus::powercut

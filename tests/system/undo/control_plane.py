@@ -73,9 +73,6 @@ class ControlPlaneCase(KubeadmCase):
     def objects(self, namespace, kinds):
         return {f"{item['kind']}/{item['metadata']['name']}": item for item in self.get(f"-n {namespace} {kinds}")["items"]}
 
-    def revision(self):
-        return json.loads(self.sh("kvctl get none -w json"))["header"]["revision"]
-
     def actions(self, flags=""):
         return json.loads(self.sh(f"kvctl changes --by action -w json {flags}"))
 

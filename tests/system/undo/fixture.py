@@ -14,9 +14,6 @@ class HistoryCase(MemberCase):
     def use(self, name):
         self.env["KVCTL_ENDPOINTS"] = f"http://{HOST}:{self.ports[name]}"
 
-    def revision(self):
-        return json.loads(self.sh("kvctl get none -w json"))["header"]["revision"]
-
     def compact(self):
         self.sh(f"kvctl put tick tock; kvctl compact {self.revision() + 1}")
 

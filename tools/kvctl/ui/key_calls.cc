@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "kvctl/browse/folders.h"
+#include "kvctl/change_history.h"
 #include "kvctl/history/old_state.h"
 #include "kvctl/ui/call.h"
 
@@ -57,19 +58,12 @@ bool contains_ignoring_case(std::string_view key, std::string_view text) {
     return std::search(key.begin(), key.end(), text.begin(), text.end(), is_same) != key.end();
 }
 
-Result<Revision> oldest_revision(Client& client, const std::string& readable_key) {
-    const Result<GetResult> first = client.get(readable_key, {.count_only = true, .revision = Revision{1}});
-    if (first) return Revision{1};
-    if (first.error().code == Code::compacted) return Revision{first.error().first_revision};
-    return first.error();
-}
-
 UiReply ui_state(const UiCall& call) {
     const Result<AuthResult> auth = auth_of(call.globals, call.client);
     if (!auth) return auth.error();
     const std::vector<KeyRange> readable = Scope(*auth).within("");
     if (readable.empty()) return Error{Code::permission_denied, "user " + auth->caller + " may read no key"};
-    const Result<Revision> oldest = oldest_revision(call.client, readable.front().key);
+    const Result<Revision> oldest = compacted_revision(call.client, readable.front().key);
     const Result<GetResult> now =
         oldest ? call.client.get(readable.front().key, {.count_only = true}) : oldest.error();
     if (!now) return now.error();
@@ -77,7 +71,7 @@ UiReply ui_state(const UiCall& call) {
         .add("cluster", cluster_name(call.globals, now->header.cluster))
         .add("user", auth->caller)
         .add("readOnly", call.is_read_only ? 1 : 0)
-        .add("oldest", oldest->value)
+        .add("oldest", std::max<std::uint64_t>(oldest->value, 1))
         .add("revision", now->header.revision.value);
 }
 
