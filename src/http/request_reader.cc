@@ -5,9 +5,23 @@
 #include <boost/beast/http/buffer_body.hpp>
 #include <boost/beast/http/parser.hpp>
 
+#include "base/text.h"
+
 namespace kvbus::http {
 
 namespace beast = boost::beast::http;
+
+namespace {
+
+// A malformed escape stays as it is.
+std::string percent_decoded(std::string text) {
+    for (std::size_t at = 0; (at = text.find('%', at)) != std::string::npos && at + 2 < text.size(); ++at)
+        if (const auto byte = parse_whole<std::uint8_t>(text.substr(at + 1, 2), 16))
+            text.replace(at, 3, 1, static_cast<char>(*byte));
+    return text;
+}
+
+}  // namespace
 
 struct RequestReader::Parser : beast::request_parser<beast::buffer_body> {};
 
@@ -63,8 +77,8 @@ bool RequestReader::parse_head() {
     const std::string target(fields.target());
     const std::size_t mark = target.find('?');
     request_ = {.method = std::string(fields.method_string()),
-                .path = target.substr(0, mark),
-                .query = mark == std::string::npos ? "" : target.substr(mark + 1),
+                .path = percent_decoded(target.substr(0, mark)),
+                .query = mark == std::string::npos ? "" : percent_decoded(target.substr(mark + 1)),
                 .host = std::string(fields["Host"]),
                 .origin = std::string(fields["Origin"]),
                 .fetch_site = std::string(fields["Sec-Fetch-Site"])};

@@ -59,7 +59,7 @@ struct ServerOptions {
 class Server {
   public:
     Server(Listener listener, ServerOptions options);
-    ~Server();  // Closes all connections, and waits only for running calls of `answer`.
+    ~Server();  // Closes all connections, and waits only for running calls of `answer` and `more`.
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
 

@@ -22,6 +22,7 @@
 #include "base/check.h"
 #include "base/version.h"
 #include "bus/support/await.h"
+#include "http/request_reader.h"
 #include "system/harness/ports.h"
 
 namespace kvbus::admin::test {
@@ -97,11 +98,12 @@ TEST_F(HttpServerTest, HealthChecksOfAllKindsAreAnswered) {
     EXPECT_THAT(ask(port(), "GET /health HTTP/1.1", "Content-Length: 0\r\n"), HasSubstr(healthy));
     EXPECT_THAT(ask(port(), "GET /health?verbose=1 HTTP/1.1"), HasSubstr(healthy));
     EXPECT_THAT(ask(port(), "GET /livez?exclude=x&verbose HTTP/1.1"), HasSubstr("[+]loop ok"));
+    EXPECT_THAT(ask(port(), "GET /%6cive%7A?a=%zz%&%76erbose HTTP/1.1"), HasSubstr("[+]loop ok"));
     EXPECT_THAT(ask(port(), "\r\nGET /health HTTP/1.1\nHost: n1\n\n"), StartsWith("HTTP/1.1 200 OK\r\n"));
 }
 
-// An answer before the end of the body would close the connection under a client that still sends.
-TEST_F(HttpServerTest, AnswersOnceABodyHasCome) {
+// Closing right after the early answer would reset the connection under a client that still sends.
+TEST_F(HttpServerTest, AClientMayFinishItsBodyAfterTheAnswer) {
     open();
     const RawConnection sender(port());
     EXPECT_TRUE(sender.send("POST /health HTTP/1.1\r\nContent-Length: 60000\r\n\r\n"));
@@ -122,6 +124,21 @@ TEST_F(HttpServerTest, AChunkedRequestMayComeByteByByte) {
             ASSERT_THAT(ask(port()), HasSubstr(healthy));  // Meanwhile the server reads the byte.
         }
         EXPECT_THAT(sender.receive_all(), StartsWith("HTTP/1.1 405 "));
+    }
+}
+
+TEST(RequestReader, TakesAChunkedBodyByteByByte) {
+    const http::ServerOptions options{.answer = {}, .body_bytes_max = 4};
+    for (const auto& [chunks, body] :
+         {std::pair("0\r\n\r\n", ""), {"2\r\nab\r\n1\r\nc\r\n0\r\n\r\n", "abc"}}) {
+        http::RequestReader reader(options);
+        std::optional<http::RequestReader::Outcome> outcome;
+        for (const char byte :
+             std::string("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n") + chunks) {
+            ASSERT_FALSE(outcome);
+            outcome = reader.take({&byte, 1});
+        }
+        EXPECT_EQ(std::get<http::Request>(outcome.value()).body, body);
     }
 }
 

@@ -18,7 +18,7 @@ function(kvbus_fuzzer name)
 endfunction()
 
 kvbus_fuzzer(wire LINKS kvbus_wire)
-kvbus_fuzzer(http LINKS kvbus_etcd_http)
+kvbus_fuzzer(http LINKS kvbus_etcd_http SOURCES src/http/request_reader.cc)
 kvbus_fuzzer(bolt LINKS kvbus_bolt kvbus_wire
   SOURCES src/storage/backup/backup_stream.cc src/storage/backup/etcd_snapshot.cc)
 kvbus_fuzzer(json LINKS kvbus_etcd_http kvbus_etcd_messages nlohmann_json::nlohmann_json

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "etcd/http/framing.h"
 #include "etcd/http/http.h"
+#include "http/request_reader.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -63,12 +64,25 @@ void serve(bool is_http2, std::size_t piece, std::string_view bytes) {
     }
 }
 
+// The reader of a member's own pages, of kvlab and of the console.
+void read_page_request(std::size_t piece, std::string_view bytes) {
+    const http::ServerOptions options{.answer = {}, .head_bytes_max = 1 << 10, .body_bytes_max = 256};
+    http::RequestReader reader(options);
+    while (!bytes.empty()) {
+        const std::string_view next = bytes.substr(0, std::min(piece, reader.free_bytes()));
+        KV_CHECK(!next.empty(), "a reader without free bytes has given its outcome");
+        if (reader.take(next)) return;
+        bytes.remove_prefix(next.size());
+    }
+}
+
 }  // namespace
 }  // namespace kvbus::etcd
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    if (size > 0)
-        kvbus::etcd::serve(data[0] % 2 == 1, 1 + data[0] / 2,
-                           {reinterpret_cast<const char*>(data) + 1, size - 1});
+    if (size == 0) return 0;
+    const std::string_view bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
+    kvbus::etcd::serve(data[0] % 2 == 1, 1 + data[0] / 2, bytes);
+    kvbus::etcd::read_page_request(1 + data[0] / 2, bytes);
     return 0;
 }
