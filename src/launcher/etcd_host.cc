@@ -24,11 +24,12 @@ Result<void> EtcdHost::on_loaded(node::LogPosition loaded) {
 }
 
 Instant EtcdHost::on_turn(Instant now, node::Node& node) {
-    if (!has_upgraded_layout_ && node.machine().level() >= machine::level_peer_urls) {
-        has_upgraded_layout_ = true;
-        directory_.upgrade_layout();
-    }
     return wants_final_state() ? exporter_.turn(now, node) : never;
+}
+
+void EtcdHost::on_level(machine::Level level) {
+    if (level >= machine::level_peer_urls && !std::exchange(has_upgraded_layout_, true))
+        directory_.upgrade_layout();
 }
 
 void EtcdHost::before_log_grows() {

@@ -22,6 +22,7 @@ class EtcdHost final : public kvd::Host {
 
     Result<void> on_loaded(node::LogPosition loaded) override;
     Instant on_turn(Instant now, node::Node& node) override;
+    void on_level(machine::Level level) override;
     void before_log_grows() override;
     [[nodiscard]] bool wants_final_state() const override { return export_timeout_ > Duration{}; }
     void on_stopped(std::optional<node::FinalState>&& state) override;

@@ -45,7 +45,7 @@ class JobThread {
         changed_.wait(lock, [&] { return jobs_.empty(); });
     }
 
-    // Runs the queued jobs and ends the thread, as the destructor does. Later jobs never run.
+    // Runs the queued jobs and ends a thread that has started, as the destructor does. It never starts again.
     void finish() { thread_ = {}; }
 
   private:

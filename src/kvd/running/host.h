@@ -24,6 +24,8 @@ class Host {
     [[nodiscard]] virtual Result<void> on_loaded(node::LogPosition /*loaded*/) { return {}; }
     // Called after each iteration of the node. Returns when it must be called again at the latest.
     [[nodiscard]] virtual Instant on_turn(Instant /*now*/, node::Node& /*node*/) { return never; }
+    // Called at the end of each iteration in which the member does not end.
+    virtual void on_level(machine::Level /*level*/) {}
     // Called by the disk thread, before it stores entries or a snapshot.
     virtual void before_log_grows() {}
     // Called once the loop has ended, if the host wants the state.

@@ -149,6 +149,7 @@ class RunningNode final : public bus::Handler {
         if (node_.machine().level() >= machine::level_dealer_router) bus_.change_over();
         // From that format on only a snapshot frees the write-ahead log, and a witness takes none.
         if (node_.machine().level() >= machine::level_wal_only && !config_.is_witness) disk_.upgrade();
+        host_.on_level(node_.machine().level());
         const Instant end = monotonic_now();
         node_.turn_ended(end);
         if (node_.should_yield(end)) {

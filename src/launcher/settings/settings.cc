@@ -83,8 +83,10 @@ Result<void> add_own_variable(EtcdSettings& settings, const Variable& variable) 
     const std::optional<Flag> flag = find_flag(name);
     if (variable.value.empty()) return {};
     if (!flag) {
+        // A longer or shorter name, such as KVBUS_WITNESS_IP, is a script's own variable.
         const auto meant = nearest_name(name, privacy_settings);
-        if (!meant) return {};
+        if (!meant || std::max(name.size(), meant->size()) > std::min(name.size(), meant->size()) + 1)
+            return {};
         return invalid_input(variable.name + " is no setting; did you mean " +
                              variable_for_flag(own_variable_prefix, *meant) + "?");
     }

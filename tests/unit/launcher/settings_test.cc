@@ -80,6 +80,7 @@ TEST(OwnVariables, YieldToAFlagAndIgnoreThoseOfOtherPrograms) {
     EXPECT_EQ(shown(given("--audit off", {"KVBUS_AUDIT=writes", "KVBUS_WITNESS=\"true\"\r",
                                           "KVBUS_PORT=tcp://a:1", "KVBUS_KEYS=a.key", "KVBUS_HOLD_LEVEL="})),
               "audit=off witness=true");
+    EXPECT_EQ(shown(given("", {"KVBUS_WITNESS_IP=10.0.0.3", "KVBUS_DISK=sdb", "KVBUS_INIT=1"})), "");
     EXPECT_THAT(shown(given("", {"KVBUS_WITNES=true"})), HasSubstr("did you mean KVBUS_WITNESS"));
     EXPECT_THAT(shown(given("", {"KVBUS_DISK_HISTORY=off # no undo"})),
                 StartsWith("error: KVBUS_DISK_HISTORY: "));
