@@ -30,10 +30,7 @@ class ClientsTest : public SystemTest {
         cluster_->start_all();
         client_ = std::make_unique<Client>(ClientOptions{.endpoints = cluster_->endpoints()});
     }
-    [[nodiscard]] std::uint16_t port() const {
-        const std::string url = cluster_->client_url(0);
-        return static_cast<std::uint16_t>(std::stoi(url.substr(url.rfind(':') + 1)));
-    }
+    [[nodiscard]] std::uint16_t port() const { return cluster_->client_port(0); }
     [[nodiscard]] std::uint64_t memory() const { return longevity::memory_of(cluster_->pid(0)).now; }
 
     // A client that speaks for itself, and reads nothing unless told to.

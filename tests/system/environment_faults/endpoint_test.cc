@@ -15,8 +15,7 @@ class EndpointTest : public SystemTest {};
 TEST_F(EndpointTest, ThatSpokeSomethingElseIsConnectedToAgain) {
     harness::Cluster cluster(dir_, {.nodes = 1});
     const std::string url = cluster.client_url(0);
-    std::optional<bus::test::RawListener> stranger(
-        static_cast<std::uint16_t>(std::stoi(url.substr(url.rfind(':') + 1))));
+    std::optional<bus::test::RawListener> stranger(cluster.client_port(0));
     Client client({.endpoints = {url}, .timeout = std::chrono::seconds{30}});
     {
         bus::test::RawConnection connection = stranger->accept();

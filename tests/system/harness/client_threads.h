@@ -6,8 +6,10 @@
 // that each session has several writes in flight.
 #pragma once
 
+#include <condition_variable>
 #include <deque>
 #include <functional>
+#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
@@ -40,9 +42,12 @@ class ClientThreads {
 
     // Repeats `call` on a new thread, which pauses briefly whenever that returns false.
     void repeat(std::function<bool()> call) {
-        threads_.emplace_back([call = std::move(call)](const std::stop_token& stop) {
-            while (!stop.stop_requested())
-                if (!call()) std::this_thread::sleep_for(std::chrono::milliseconds{10});
+        threads_.emplace_back([this, call = std::move(call)](const std::stop_token& stop) {
+            while (!stop.stop_requested()) {
+                if (call()) continue;
+                std::unique_lock lock(mutex_);
+                stopped_.wait_for(lock, stop, std::chrono::milliseconds{10}, [] { return false; });
+            }
         });
     }
 
@@ -55,6 +60,8 @@ class ClientThreads {
 
   private:
     std::deque<NamedClient> clients_;
+    std::mutex mutex_;
+    std::condition_variable_any stopped_;
     std::vector<std::jthread> threads_;
 };
 

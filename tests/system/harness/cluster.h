@@ -20,7 +20,6 @@
 #include "system/harness/process.h"
 #include "system/harness/test_dir.h"
 #include "system/harness/wait.h"
-#include "wire/tcp_url.h"
 
 namespace kvbus::harness {
 
@@ -53,6 +52,7 @@ class Cluster {
     [[nodiscard]] int size() const { return static_cast<int>(nodes_.size()); }
     [[nodiscard]] static std::string name(int node) { return "n" + std::to_string(node + 1); }
     [[nodiscard]] std::string client_url(int node) const { return at(node).client.url(); }
+    [[nodiscard]] std::uint16_t client_port(int node) const { return at(node).client.number(); }
     [[nodiscard]] std::string peer_url(int node) const { return at(node).peer.url(); }
     [[nodiscard]] std::uint16_t peer_port(int node) const { return at(node).peer.number(); }
     [[nodiscard]] std::filesystem::path data_dir(int node) const { return at(node).data_dir; }
