@@ -44,7 +44,10 @@ class ApiConnection {
         client_.start(request.SerializeAsString(),
                       {.path = path,
                        .on_message = [&](std::string_view bytes) { parse(reply, bytes); },
-                       .on_end = [&](int /*id*/, bool succeeded) { has_succeeded = succeeded; }});
+                       .on_end =
+                           [&](int /*id*/, const std::string& status) {
+                               has_succeeded = status == fleet::GrpcSession::success;
+                           }});
         exchange();
         KV_CHECK(has_succeeded, "a call has failed, or waits for a timer");
         return reply;
@@ -63,8 +66,7 @@ class ApiConnection {
             parse(reply, bytes);
             events += static_cast<std::uint64_t>(reply.events_size());
         };
-        client_.start(request.SerializeAsString(),
-                      {"/etcdserverpb.Watch/Watch", true, count, [](int /*id*/, bool /*succeeded*/) {}});
+        client_.start(request.SerializeAsString(), {"/etcdserverpb.Watch/Watch", true, count});
         exchange();
     }
 

@@ -41,7 +41,8 @@ GrpcSession::GrpcSession(std::int32_t stream_window_bytes, std::int32_t connecti
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, Callbacks::on_close);
     nghttp2_session_client_new(&session_, callbacks, this);
     nghttp2_session_callbacks_del(callbacks);
-    const nghttp2_settings_entry window{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, stream_window_bytes};
+    const nghttp2_settings_entry window{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE,
+                                        static_cast<std::uint32_t>(stream_window_bytes)};
     nghttp2_submit_settings(session_, 0, &window, 1);
     nghttp2_session_set_local_window_size(session_, 0, 0, connection_window_bytes);
 }

@@ -50,8 +50,6 @@ using UiReply = Result<JsonObject>;
 [[nodiscard]] UiReply ui_save(const UiCall& call);
 [[nodiscard]] UiReply ui_delete(const UiCall& call);
 [[nodiscard]] bool contains_ignoring_case(std::string_view key, std::string_view text);
-// The first revision that can be read.
-[[nodiscard]] Result<Revision> oldest_revision(Client& client, const std::string& readable_key);
 
 // folder_calls.cc
 [[nodiscard]] UiReply ui_export(const UiCall& call);

@@ -101,8 +101,9 @@ UiReply ui_time(const UiCall& call) {
 // folder can be narrowed to `deletions`, and to keys that contain `text`.
 UiReply ui_history(const UiCall& call) {
     const Result<std::vector<KeyRange>> parts = parts_of(call);
-    Result<Revision> oldest = parts ? oldest_revision(call.client, parts->front().key) : parts.error();
+    Result<Revision> oldest = parts ? compacted_revision(call.client, parts->front().key) : parts.error();
     if (!oldest) return oldest.error();
+    if (!*oldest) oldest = Revision{1};
     if (call.revision("oldestOnDisk")) oldest = std::min(*oldest, call.revision("oldestOnDisk"));
     HistorySource source(call.globals, call.client);
     const Instant deadline = monotonic_now() + history_time_max;

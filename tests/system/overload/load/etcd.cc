@@ -6,6 +6,7 @@
 #include <map>
 #include <string_view>
 
+#include <netinet/in.h>
 #include <netinet/tcp.h>
 
 #include "base/check.h"
@@ -32,7 +33,7 @@ class Channel {
   public:
     Channel(const std::string& endpoint, bool sends_headers_first)
         : sends_headers_first_(sends_headers_first),
-          socket_(dial(wire::tcp_url_of("tcp://" + endpoint).value(), never).value().socket) {
+          socket_(std::move(dial(wire::tcp_url_of("tcp://" + endpoint).value(), never)->socket)) {
         KV_CHECK(socket_.fd() >= 0, "cannot connect to " + endpoint);
         const int on = 1;
         setsockopt(socket_.fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
