@@ -1,7 +1,6 @@
 """Every setting of both programs is given by flag, by file and by variable, and `kvctl config` shows its value and its origin."""
-from harness.cluster import KVD
 from harness.conditions import HOST
-from settings.fixture import COMMON, FOUNDING, SettingsCase, flags_in, url, variable
+from settings.fixture import COMMON, FOUNDING, SettingsCase, flags_in, url
 
 
 class KvbusEtcd(SettingsCase):
@@ -44,22 +43,6 @@ class KvbusEtcd(SettingsCase):
 
 class Kvd(SettingsCase):
     maxDiff = None
-
-    def start_kvd_form(self, values, form):
-        """Starts n1 with these values, and returns the origin that each must have."""
-        of_api = flags_in(self.sh("kvd --help").partition("Options of the etcd API")[2])
-        flags, variables = [], {}
-        if form == "flag":
-            flags, origins = [f"--{name}={value}" for name, value in values.items()], dict.fromkeys(values, "flag")
-        elif form == "file":
-            order = [*(name for name in values if name not in of_api), "[etcd]", *(name for name in values if name in of_api)]
-            (self.dir / "all.toml").write_text("".join(f'{name} = "{values[name]}"\n' if name in values else f"{name}\n" for name in order))
-            flags, origins = ["--config=all.toml"], {name: f"all.toml:{number}" for number, name in enumerate(order, 1)}
-        else:
-            origins = {name: variable("KVD_", name) for name in values}
-            variables = {origins[name]: value for name, value in values.items()}
-        self.spawn("n1", ["env", *map("=".join, variables.items()), KVD, *flags], is_member=True)
-        return origins
 
     def test_each_setting_in_each_form(self):
         places = {name: self.place(name).partition("=")[2] for name in ("n1", "n2", "w")}

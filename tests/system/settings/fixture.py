@@ -4,6 +4,7 @@ import re
 
 from etcd_member.fixture import MemberCase
 from harness.certificates import issue_authority, issue_host, revoke
+from harness.cluster import KVD
 from harness.conditions import HOST
 from harness.ports import reserve_ports
 
@@ -102,4 +103,20 @@ class SettingsCase(MemberCase):
             variables = {origins[name]: value for name, value in values.items()}
         command = ["env", *map("=".join, variables.items()), program or self.kvd.with_name("kvbus-etcd"), *flags]
         self.spawn("m1", command, is_member=True)
+        return origins
+
+    def start_kvd_form(self, values, form, program=KVD):
+        """Starts n1 with these values, and returns the origin that each must have."""
+        of_api = flags_in(self.sh("kvd --help").partition("Options of the etcd API")[2])
+        flags, variables = [], {}
+        if form == "flag":
+            flags, origins = [f"--{name}={value}" for name, value in values.items()], dict.fromkeys(values, "flag")
+        elif form == "file":
+            order = [*(name for name in values if name not in of_api), "[etcd]", *(name for name in values if name in of_api)]
+            (self.dir / "all.toml").write_text("".join(f'{name} = "{values[name]}"\n' if name in values else f"{name}\n" for name in order))
+            flags, origins = ["--config=all.toml"], {name: f"all.toml:{number}" for number, name in enumerate(order, 1)}
+        else:
+            origins = {name: variable("KVD_", name) for name in values}
+            variables = {origins[name]: value for name, value in values.items()}
+        self.spawn("n1", ["env", *map("=".join, variables.items()), program, *flags], is_member=True)
         return origins

@@ -1,7 +1,7 @@
 """Command lines, files and variables give a member the same settings as in release 0.28.5."""
 from harness.cluster import BUILD
 from harness.conditions import HOST
-from settings.fixture import SettingsCase
+from settings.fixture import COMMON, SettingsCase, url
 
 OLD_PROGRAM = BUILD / "first_witness/build/bin/kvbus-etcd"
 # That release showed these as the launcher had translated them for kvd, or not at all.
@@ -23,7 +23,7 @@ class SameSettings(SettingsCase):
         self.stop("m1")
         return {name: value for name, (value, _) in shown.items()}
 
-    def test_given_values_and_defaults(self):
+    def test_given_values_and_defaults_of_kvbus_etcd(self):
         self.port_of("m1")
         peer_url = self.peer_url("m1").replace("http:", "https:")
         every = {name: value for name, value in self.etcds_values().items() if name not in ("initial-witness", "new-addresses")} | {
@@ -37,3 +37,19 @@ class SameSettings(SettingsCase):
             compared = {name for name in old if old[name] and name in new} - CORRECTED
             self.assertGreater(len(compared), 50 if values is every else 25)
             self.assertEqual({name: new[name] for name in compared}, {name: old[name] for name in compared}, form)
+
+    def test_given_values_and_defaults_of_kvd(self):
+        least = {"listen-client": url("tcp"), "listen-peer": url("tcp")}
+        every = {name: value for name, value in COMMON.items() if name not in ("initial-witness", "client-cert-auth")} | least | {
+            "hold-level": "18", "serve-etcd": "true", "listen-client-urls": url("https")}
+
+        def values_of(values, form, program):
+            self.sh("rm -rf n1.kvbus archive")
+            self.start_kvd_form(values, form, program)
+            shown = self.shown(least["listen-client"], "n1")
+            self.stop("n1")
+            return shown
+        for values, form in ((every, "flag"), (every, "file"), (every, "variable"), (least, "flag")):
+            old, new = values_of(values, form, OLD_PROGRAM.with_name("kvd")), values_of(values, form, self.kvd)
+            self.assertGreater(len(old), 40)
+            self.assertEqual({name: new[name] for name in old}, old, form)
