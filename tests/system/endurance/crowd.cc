@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "system/harness/wait.h"
-#include "wire/client_frames.h"
 
 namespace kvbus::endurance {
 
@@ -15,14 +14,6 @@ SlowReader::SlowReader(std::uint16_t port, std::string request)
 void SlowReader::read(std::size_t bytes_max) {
     to_send_.erase(0, connection_.send_some(to_send_));
     (void)connection_.skip_some(bytes_max);
-}
-
-std::string range_request(std::uint64_t id, std::string_view key, std::string_view range_end) {
-    std::string bytes;
-    wire::append_request(bytes, {.id = id,
-                                 .timeout_ms = 0,
-                                 .body = wire::RangeRequest{.query = {.key = key, .range_end = range_end}}});
-    return bytes;
 }
 
 }  // namespace kvbus::endurance

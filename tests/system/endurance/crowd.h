@@ -6,10 +6,18 @@
 #include <string>
 
 #include "bus/support/raw_connection.h"
+#include "wire/client_frames.h"
 
 namespace kvbus::endurance {
 
-[[nodiscard]] std::string range_request(std::uint64_t id, std::string_view key, std::string_view range_end);
+[[nodiscard]] inline std::string range_request(std::uint64_t id, std::string_view key,
+                                               std::string_view range_end) {
+    std::string bytes;
+    wire::append_request(bytes, {.id = id,
+                                 .timeout_ms = 0,
+                                 .body = wire::RangeRequest{.query = {.key = key, .range_end = range_end}}});
+    return bytes;
+}
 
 // A client that asks for more than it takes in.
 class SlowReader {
