@@ -101,6 +101,23 @@ TEST_F(Tickets, WritesWaitForTheNodesCreditAndDelayNoReadOrStream) {
     EXPECT_TRUE(second.has_run);
 }
 
+TEST_F(Tickets, OnlyAServedWritePostponesTheStallOfWaitingWrites) {
+    for (const Ticket::Route served : {put, range, stream}) {
+        calls_.clear();
+        Call& other = begin(served);
+        begin(put, mib);
+        Call& waiting = begin(put);
+        ASSERT_TRUE(other.has_run && !waiting.has_run);
+        pass_time(5s);
+        other.ticket.note_served();
+        admission_.tick(now_);
+        now_ += 5s;
+        EXPECT_EQ(waiting.ticket.has_stalled(now_), served.kind != Kind::write);
+        now_ += 3s;
+        EXPECT_TRUE(waiting.ticket.has_stalled(now_));
+    }
+}
+
 TEST_F(Tickets, AnAbandonedCallKeepsItsCreditUntilTheNodeHasAnswered) {
     begin(put, mib).ticket.stop_waiting();
     Call& left = begin(put);

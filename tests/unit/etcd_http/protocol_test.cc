@@ -409,6 +409,25 @@ std::string mutation_of(std::string bytes, Random& random) {
 }
 
 // Our own parsers come to the same end, whether they get the bytes at once or a few at a time.
+TEST(GrpcTimeout, HasEachUnitOfTheProtocol) {
+    using namespace std::chrono_literals;
+    const auto timeout_of = [](std::string_view text) {
+        RequestHead head;
+        head.add_field("grpc-timeout", text);
+        EXPECT_NE(head.has_bad_timeout, head.timeout.has_value()) << text;
+        return head.timeout;
+    };
+    EXPECT_EQ(timeout_of("7H"), 7h);
+    EXPECT_EQ(timeout_of("7M"), 7min);
+    EXPECT_EQ(timeout_of("7S"), 7s);
+    EXPECT_EQ(timeout_of("7m"), 7ms);
+    EXPECT_EQ(timeout_of("7u"), 7us);
+    EXPECT_EQ(timeout_of("7n"), 7ns);
+    EXPECT_GT(timeout_of("99999999H"), std::chrono::years{1}) << "the largest value must not overflow";
+    for (const char* text : {"", "7", "S", "7s", "-7S", "1.5S"})
+        EXPECT_EQ(timeout_of(text), std::nullopt) << text;
+}
+
 TEST(Hostile, MutatedRequestsAndBodies) {
     Random random{1};
     for (int round = 0; round < 5000; ++round) {
