@@ -131,6 +131,28 @@ TEST_F(EtcdToTakeOver, MayHaveOnlyHarmlessEntriesBeyondItsDatabase) {
     }
 }
 
+TEST_F(EtcdToTakeOver, HasNoUnappliedWriteAnywhereInItsLog) {
+    const WalRecords applied = records_;
+    for (const std::uint64_t written : {6, 7, 8}) {
+        records_ = applied;
+        for (std::uint64_t index = 5; index <= 8; ++index)
+            add_entry(index, index == written ? bytes_field(4, "put") : "");
+        EXPECT_NE(refusal().find("has writes"), std::string::npos) << written;
+    }
+}
+
+TEST_F(EtcdToTakeOver, HasNoOtherVoterOrLearnerInItsRaftSnapshot) {
+    constexpr int voters = 1, learners = 2;  // field numbers
+    add_entry(5, "");
+    for (const int role : {voters, learners}) {
+        const std::string snapshot = bytes_field(
+            2, bytes_field(1, number_field(voters, 8) + number_field(role, 9)) + number_field(2, 3));
+        raft_snapshot_ = number_field(1, storage::hardware_crc32c(0, snapshot.data(), snapshot.size())) +
+                         bytes_field(2, snapshot);
+        EXPECT_EQ(refusal(), "its cluster has 2 members") << role;
+    }
+}
+
 TEST_F(EtcdToTakeOver, IsTheOnlyMemberByItsRaftSnapshotAndLog) {
     const std::string snapshot =
         bytes_field(2, bytes_field(1, number_field(1, 8) + number_field(1, 9)) + number_field(2, 3));
