@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/random.h"
+#include "machine/auth.h"
 #include "unit/machine/recorded_image.h"
 #include "unit/machine/support.h"
 
@@ -68,6 +69,33 @@ TEST(Scrub, APassAndAnImageFindAnyFlippedBit) {
         flip(bytes[random.below(bytes.size())], random.next());
         (trial % 2 == 0 ? scrub_in_small_steps : write_image)(machine);
         ASSERT_TRUE(machine.damage()) << trial;
+    }
+}
+
+TEST(Scrub, APassAndAnImageFindAFlippedBitInUsersAndRoles) {
+    const std::vector<AuthChange> changes{
+        {.kind = AuthChangeKind::add_user, .name = "alice"},
+        {.kind = AuthChangeKind::add_role, .role = "app"},
+        {.kind = AuthChangeKind::grant_permission, .role = "app", .permission = {Access::read, "a", "b"}},
+        {.kind = AuthChangeKind::grant_role, .name = "alice", .role = "app"}};
+    for (const auto check : {scrub_in_small_steps, write_image}) {
+        for (std::size_t field = 0; field < 5; ++field) {
+            Machine machine;
+            machine.raise_level(level_newest);
+            for (const AuthChange& change : changes)
+                ASSERT_EQ(machine.apply(command(ChangeAuth{std::make_shared<const AuthChange>(change)})).code,
+                          Code::ok);
+            check(machine);
+            ASSERT_EQ(machine.damage(), std::nullopt);
+            const User& user = machine.auth().state().users.at(0);
+            const Role& role = machine.auth().state().roles.at(0);
+            const std::array<std::string_view, 5> fields{user.name, user.roles.at(0), role.name,
+                                                         role.permissions.at(0).key,
+                                                         role.permissions.at(0).range_end};
+            flip(fields.at(field), 0);
+            check(machine);
+            EXPECT_EQ(machine.damage(), "the users and roles do not match their hash") << field;
+        }
     }
 }
 
