@@ -156,6 +156,16 @@ TEST(HistoryCopy, TakesNothingBeyondItsOwnAge) {
     EXPECT_LT(lacking(joiner), missing);
 }
 
+TEST(HistoryCopy, TakesNoneOfTheSpaceThatMustStayFree) {
+    Member holder(1), joiner(1);
+    write_and_record(holder, 30);
+    catch_up(joiner, 30, 1);
+    joiner.store->bounds.disk_free_min = std::uint64_t{1} << 62;
+    EXPECT_EQ(copy_all(joiner, holder), 0);
+    joiner.store->bounds.disk_free_min = 0;
+    EXPECT_GT(copy_all(joiner, holder), 0);
+}
+
 // Looks at all blocks, also those beyond the revisions of their file.
 bool has_erased_change(const Member& member, const machine::Erasures& erasures) {
     bool is_found = false;

@@ -155,6 +155,13 @@ TEST(DiskPlan, ASmallHistoryStaysUntilTheDiskIsFull) {
     EXPECT_EQ(plan_disk(disk).set_aside_bytes, 900 * mib);
 }
 
+TEST(DiskPlan, AMinimumOfZeroSetsNothingAside) {
+    DiskState disk{.free_bytes = 100 * mib, .free_min = 0, .state_bytes = 1000 * mib};
+    EXPECT_EQ(plan_disk(disk).set_aside_bytes, 0U);
+    disk.free_min = 1;
+    EXPECT_EQ(plan_disk(disk).set_aside_bytes, disk.state_bytes);
+}
+
 TEST(DiskPlan, TheHistoryYieldsBeforeTheArchive) {
     DiskState disk{.free_min = 64 * mib, .state_bytes = 1000 * mib, .history_bytes = 100 * mib};
     EXPECT_LT(plan_disk(disk).archive_leaves_free + disk.history_bytes, plan_disk(disk).history_leaves_free);
