@@ -1,3 +1,5 @@
+#include <set>
+
 #include <gmock/gmock.h>
 
 #include "base/random.h"
@@ -84,6 +86,18 @@ TEST(S3Signatures, AreThoseOfAmazonsExamples) {
                                {"x-amz-storage-class", "REDUCED_REDUNDANCY"}},
                               "Welcome to Amazon S3."}),
                 EndsWith("=98ad721746da40c64f1a55b78f14c238d841ea1380cd77a1b5971af0ece108bd"));
+}
+
+TEST(S3Signatures, CoverTheTokenOfTemporaryCredentials) {
+    const auto headers_with = [](const std::string& token) {
+        HttpRequest request{"GET", "https://bucket.example.test", "/object"};
+        sign(request, {"id", "secret", token}, "us-east-1", {});
+        return request.headers;
+    };
+    EXPECT_EQ(headers_with("token")["x-amz-security-token"], "token");
+    EXPECT_THAT(headers_with("token")["authorization"], HasSubstr(";x-amz-security-token,"));
+    EXPECT_NE(headers_with("token")["authorization"], headers_with("other")["authorization"]);
+    EXPECT_FALSE(headers_with("").contains("x-amz-security-token"));
 }
 
 constexpr std::string_view list_reply =
@@ -190,6 +204,51 @@ TEST(OffsiteNames, ABaseCountsOnlyWithAllOfItsParts) {
     EXPECT_EQ(newest_base(bases, Moment{1}), &bases[0]);
     EXPECT_EQ(newest_base(bases, Moment{0}), nullptr);
     EXPECT_EQ(bases[1].bytes, 30U);
+}
+
+// It keeps only the names of its objects.
+struct NameStore final : Store {
+    Result<void> put(const std::string& name, std::string_view /*bytes*/) override {
+        names.insert(name);
+        return {};
+    }
+    Result<std::string> get(const std::string& /*name*/) override { return std::string(); }
+    Result<void> remove(const std::string& name) override {
+        names.erase(name);
+        return {};
+    }
+    Result<void> list(const std::string& folder, const std::string& after, const Visit& visit) override {
+        for (const std::string& name : std::set(names))
+            if (name.starts_with(folder) && name > folder + after && !visit(name.substr(folder.size()), 1))
+                break;
+        return {};
+    }
+
+    std::set<std::string> names;
+};
+
+// After a start from old disks, a later base has a lower index than an earlier one.
+TEST(OffsiteRetention, KeepsTheLogOfEveryBaseThatStays) {
+    const auto ends_of_kept_segments = [](std::initializer_list<std::uint64_t> bases, Moment oldest) {
+        const Repository repository(std::make_shared<NameStore>(), "");
+        Moment time{};
+        for (const std::uint64_t index : bases)
+            EXPECT_TRUE(
+                repository.put(base_folder + name_of({{Index{index}, 1}, time += Moment{10}}, 1, true), ""));
+        for (const std::uint64_t last : {10, 20, 30, 40})
+            EXPECT_TRUE(repository.put(log_folder + name_of(segment_of(last - 10, last, 1, 1)), ""));
+        EXPECT_TRUE(repository.expire(oldest));
+        const Result<std::vector<Segment>> kept = repository.segments(Index{});
+        std::vector<std::uint64_t> ends;
+        for (const Segment& segment : *kept)
+            ends.push_back(segment.last.index.value);
+        return ends;
+    };
+    EXPECT_THAT(ends_of_kept_segments({10, 20, 30}, Moment{9}), ElementsAre(10, 20, 30, 40));
+    EXPECT_THAT(ends_of_kept_segments({10, 20, 30}, Moment{19}), ElementsAre(20, 30, 40));
+    EXPECT_THAT(ends_of_kept_segments({10, 20, 30}, Moment{20}), ElementsAre(30, 40));
+    EXPECT_THAT(ends_of_kept_segments({5, 30, 19}, Moment{20}), ElementsAre(20, 30, 40));
+    EXPECT_THAT(ends_of_kept_segments({5, 30, 19, 35}, Moment{40}), ElementsAre(40));
 }
 
 TEST(OffsiteParsers, SurviveMutatedInput) {
