@@ -373,6 +373,9 @@ class Files(EtcdCase):
         self.assertNotEqual(watch.wait(PATIENCE), 0)
         self.says("etcdctl put k v", 1, "permission denied")
 
+    # Only a separate kvetcd caches the users of certificates.
+    test_kvetcd_notices_a_revocation_of_root_elsewhere = with_kvetcd(test_a_certificate_names_root_only_with_a_root_key_and_while_it_is_root)
+
     def test_wrong_settings(self):
         self.configure(section='cert-fil = "x"\n')
         self.says("kvetcd --config n1/kvd.toml", 3, "[etcd] has no key 'cert-fil'; did you mean 'cert-file'?")

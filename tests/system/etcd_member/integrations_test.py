@@ -6,7 +6,7 @@ import websocket
 
 from etcd_api.fixture import b64, prefix, text_of
 from etcd_member.fixture import MemberCase
-from harness.certificates import issue_host, make_nearly_expired
+from harness.certificates import AUTHORITY, OWN_ADDRESSES, issue, issue_host, make_nearly_expired
 from harness.cluster import PATIENCE, wait_for
 from harness.conditions import HOST
 from kvctl.client_url import ClientUrlCase
@@ -112,3 +112,19 @@ class Certificates(ClientUrlCase):
             wait_for(lambda: f"a certificate in {name}.crt of m1 expires in 23h" in self.findings(), self.findings)
             issue_host(self, name)
             self.await_metric("m1", "kvbus_certificate_expires_soon", lambda is_soon: not is_soon)
+
+    def test_the_expiry_is_that_of_the_first_certificate_of_the_chain_to_end(self):
+        def issue_chain(days):
+            issue(self, "upper", extensions=AUTHORITY, days=days[0])
+            issue(self, "lower", issuer="upper", extensions=AUTHORITY, days=days[1])
+            issue(self, "next", issuer="lower", extensions=f"subjectAltName={OWN_ADDRESSES}", days=days[2])
+            self.sh("cat lower.crt upper.crt >>next.crt; mv next.key server.key; mv next.crt server.crt")
+
+        issue(self, "ca", issuer=None, extensions=AUTHORITY, days=9)
+        for name in ("server", "root"):
+            issue_host(self, name)
+        self.bootstrap(["m1"], "--peer-cert-file=server.crt", "--peer-key-file=server.key", "--peer-trusted-ca-file=ca.crt")
+        for days in ((3, 20, 20), (20, 4, 20), (20, 20, 5), (20, 20, 20)):
+            issue_chain(days)
+            end = time.time() + min(*days, 9) * 86400
+            self.await_metric("m1", "kvbus_certificate_expiry_timestamp", lambda at: abs(at - end) < 3600)
