@@ -1,6 +1,17 @@
 """An undo gives out no address, port, device or disk twice."""
+import json
+
+from decoding.samples import message
+from etcd_api.fixture import b64
 from undo.actions_test import ActionsCase
 from undo.objects_test import stored
+
+
+def port_allocation(first, last, ports):
+    """The API server's record of the node ports in use."""
+    bits = sum(1 << port - first for port in ports)
+    bitmap = bits.to_bytes((bits.bit_length() + 7) // 8, "big")
+    return b"k8s\0" + message(message(b"v1", b"RangeAllocation"), message(message(b""), f"{first}-{last}".encode(), bitmap))
 
 
 class Allocations(ActionsCase):
@@ -25,6 +36,24 @@ class Allocations(ActionsCase):
         self.delete("services/specs/shop/web")
         self.store({"services/specs/other/older": stored("Service", "older", spec=port)})
         self.says("kvctl revert --object svc/shop/web --yes", 6, "has the node port 30080")
+
+    def test_each_address_and_port_of_a_service_is_exclusive(self):
+        for spec, holding in (({"clusterIP": "10.96.0.7"}, "address 10.96.0.7"), ({"clusterIPs": ["10.96.0.8", "fd00::8"]}, "address 10.96.0.8"),
+                              ({"clusterIPs": ["None", "fd00::9"]}, "address fd00::9"), ({"ports": [{"port": 80}, {"nodePort": 30080}]}, "node port 30080"),
+                              ({"healthCheckNodePort": 30081}, "node port 30081")):
+            self.store({"services/specs/shop/web": stored("Service", "web", spec=spec)})
+            self.delete("services/specs/shop/web")
+            self.store({"services/specs/other/newer": stored("Service", "newer", spec=spec)})
+            self.says("kvctl revert --object svc/shop/web --yes", 6, f"has the {holding}")
+
+    def test_restored_node_ports_are_reserved_to_the_ends_of_their_range(self):
+        key, first, last = "/registry/ranges/servicenodeports", 30000, 30019
+        self.sh(f"kvctl put {key}", port_allocation(first, last, [30001]))
+        ports = [{"nodePort": port} for port in (first - 1, first, last, last + 1)]
+        self.store({"services/specs/shop/web": stored("Service", "web", spec={"ports": ports, "healthCheckNodePort": 30008})})
+        self.delete("services/specs/shop/web")
+        self.sh("kvctl revert --object svc/shop/web --yes")
+        self.assertEqual(json.loads(self.sh(f"kvctl get {key} -w json"))["kvs"][0]["value"], b64(port_allocation(first, last, [first, 30001, 30008, last])))
 
     def test_headless_services_share_no_address(self):
         self.store({f"services/specs/shop/{name}": stored("Service", name, spec={"clusterIP": "None"}) for name in "ab"})
