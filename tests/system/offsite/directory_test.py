@@ -154,6 +154,18 @@ class OneMember(OffsiteCase):
         self.assertTrue(all(path.exists() for path in foreign))
         self.says("kvctl snapshot restore copy --data-dir x", 3, "has copies of 2 clusters")
 
+    def test_an_uploader_that_is_behind_follows_the_log_through_several_leaders(self):
+        self.nodes["uploader"].send_signal(signal.SIGSTOP)
+        for number in range(3):
+            self.write(f"k{number}", "before the restart")
+            self.stop("n1")
+            self.start_members("n1")
+        last = self.write("k0", "last")
+        self.nodes["uploader"].send_signal(signal.SIGCONT)
+        self.await_copied()
+        self.assertEqual(len(self.objects("base")), 1)
+        self.assert_restores(last)
+
     def test_a_start_from_an_old_disk_begins_a_new_chain(self):
         self.stop("n1")
         self.sh("cp -a n1.etcd old.etcd")
