@@ -191,6 +191,20 @@ TEST_F(Purges, ReplaceTheLogAtOnceAndTheSnapshotAfterTheCompaction) {
     }
 }
 
+// Each entry releases a few MiB of compacted values, the oldest first.
+TEST_F(Purges, WaitUntilALargeHistoryIsReleased) {
+    for (int version = 0; version < 24; ++version)
+        write(machine::Put{"large", std::string(1 << 20, 'v')});
+    write(machine::Put{"b", "the-secret"});
+    write(machine::Delete{"b"});
+    write(machine::Erase{{{"a"}, {"b"}}, true});
+    cluster.advance(std::chrono::seconds{1});
+    for (const int node : {1, 2, 3}) {
+        EXPECT_EQ(status(node).is_purging, 0U);
+        EXPECT_FALSE(snapshot_has_secret(node));
+    }
+}
+
 TEST_F(Purges, OfALeaderWaitForAFollowerThatStillReadsTheLog) {
     cluster.disk(3).held = true;
     write(machine::Erase{{{"a"}}});

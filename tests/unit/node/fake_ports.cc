@@ -186,6 +186,7 @@ void Cluster::start(int i) {
         boot.machine = std::move(*machine);
     }
     boot.corrupt = member.disk.corrupt;
+    boot.offsite_copies = member.disk.offsite_copies;
     boot.purged = member.disk.purged;
     if (stored.snapshot) {
         boot.raft.membership = stored.snapshot->meta.membership;
@@ -225,7 +226,9 @@ bool Cluster::move_once() {
             if (delay_ > Duration{}) {
                 delayed_.emplace_back(now_ + delay_, std::move(frame));
             } else {
-                node(to).peer_frame(now_, frame.bytes);
+                // As in config_with_keys(), the key of a node repeats the digit of its number.
+                const std::string key(config_.keys ? 40 : 0, static_cast<char>('0' + sender));
+                node(to).peer_frame(now_, frame.bytes, key);
             }
         }
         if (from.disk.held) continue;

@@ -35,6 +35,7 @@ class FakeDisk final : public Disk {
     void discard(std::uint64_t snapshot) override;
     void read(wire::ChunkName chunk) override { reads.push_back(chunk); }
     void mark_corrupt(std::optional<std::string> why) override { corrupt = std::move(why); }
+    void mark_offsite_copies(std::string text) override { offsite_copies = std::move(text); }
     void dispose(machine::Machine) override {}
     void compress_and_store(wire::SnapshotChunk chunk) override;
     void keep_spares(bool keeps) override { keeps_spares = keeps; }
@@ -71,6 +72,7 @@ class FakeDisk final : public Disk {
     std::deque<wire::ChunkName> reads;
     std::map<std::uint64_t, wire::SnapshotManifest> loaded;  // that a write may install
     std::optional<std::string> corrupt;
+    std::string offsite_copies;
     std::uint64_t used_bytes = 0;
     std::uint64_t free_bytes = std::uint64_t{1} << 40;
     std::uint64_t chunk_bytes_waiting = 0;

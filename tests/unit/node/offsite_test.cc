@@ -83,6 +83,22 @@ TEST_F(Offsite, AnUploaderKeepsItsTurnUntilItIsSilentOrFails) {
     EXPECT_EQ(chosen_after({.uploader = 1}), 1U);
 }
 
+// An erasure says by the retention how long the copy keeps a value.
+TEST_F(Offsite, ARestartKeepsTheUrlAndTheRetentionOfEachCopy) {
+    const std::vector<wire::OffsiteCopy> told{{.url = "s3://b", .uploader = 1, .retention = 720h + 1ms},
+                                              {.url = "file:///with a blank", .uploader = 2}};
+    for (const wire::OffsiteCopy& copy : told)
+        ASSERT_TRUE(ask<wire::NodeStatus>(2, wire::OffsiteReport{copy, 1000ms}));
+    cluster.restart(2);
+    const std::vector<wire::OffsiteCopy> kept = status(2).offsite_copies;
+    ASSERT_EQ(kept.size(), told.size());
+    for (std::size_t index = 0; index < told.size(); ++index) {
+        EXPECT_EQ(kept[index].url, told[index].url);
+        EXPECT_EQ(kept[index].retention, told[index].retention);
+        EXPECT_EQ(kept[index].uploader, 0U);
+    }
+}
+
 TEST_F(Offsite, TheAgeGrowsFromTheBestReport) {
     chosen_after({.uploader = 1, .age = 60s, .is_age_known = true});
     chosen_after({.uploader = 2, .age = 90s, .is_age_known = true});

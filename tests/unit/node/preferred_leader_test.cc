@@ -51,6 +51,19 @@ TEST_F(Preference, AMemberThatLacksEntriesDoesNotLead) {
     EXPECT_EQ(role(), before);
 }
 
+TEST_F(Preference, AMemberWithAnAlarmDoesNotLead) {
+    cluster.request(1, "client", put(1, "a", "b"));
+    cluster.config().memory_limit_bytes = 1;
+    start_with_priority(3, 1);
+    cluster.advance(seconds{6});
+    ASSERT_EQ(cluster.node(3).health(), Health::memory);
+    EXPECT_EQ(role().leader, NodeId{1});
+    cluster.config().memory_limit_bytes = 0;
+    cluster.restart(3);
+    cluster.advance(seconds{6});
+    EXPECT_EQ(role().leader, NodeId{3});
+}
+
 TEST_F(Preference, AMemberThatWouldCutAnotherOffDoesNotLead) {
     start_with_priority(3, 1);
     for (const auto& [from, to] : {std::pair(2, 3), {3, 2}}) {
