@@ -38,6 +38,23 @@ TEST_F(StandingIn, GoesOnWhileTheMemberThatReturnsIsBehind) {
     EXPECT_EQ(node.commit(), 4U);
 }
 
+TEST_F(StandingIn, EndsOnlyWhenTheMemberThatKeepsUpHasAllCommittedEntries) {
+    constexpr std::uint64_t serial_of_release = 3;
+    stand_in_for_two();
+    write({});
+    pass_heartbeats(1, {two, three});
+    write({});
+    node.acknowledge(two, 3);
+    pass_heartbeats(1, {two, three});
+    ASSERT_EQ(health(two), Health::current);
+    node.receive(three, 2, WitnessReply{serial_of_release});
+    EXPECT_THAT(node.core().holders(), ElementsAre(one));
+    node.acknowledge(two, 4);
+    pass_heartbeats(1, {two, three});
+    node.receive(three, 2, WitnessReply{serial_of_release});
+    EXPECT_THAT(node.core().holders(), IsEmpty());
+}
+
 TEST_F(StandingIn, IsToldOnlyToTheMemberConcerned) {
     stand_in_for_two();
     node.pass(heartbeat);
