@@ -85,6 +85,19 @@ TEST_F(Doctor, NamesTheMemberForWhichWritesWait) {
     EXPECT_EQ(found(), "catch-up: n1 slows the writes down, so that n3 can catch up\n");
 }
 
+TEST_F(Doctor, JudgesAnOffsiteCopyByTheBestInformedMember) {
+    node(1).offsite_copies = {{.url = "s3://b", .uploader = 1, .age = 1h}};
+    EXPECT_EQ(found(), "offsite: the off-site copy s3://b has not been complete for at least 3600 s\n");
+    node(2).offsite_copies = {{.url = "s3://b", .uploader = 1, .age = 301s, .is_age_known = true}};
+    EXPECT_EQ(found(), "offsite: the off-site copy s3://b has all writes up to 301 s ago\n");
+    node(3).offsite_copies = {{.url = "s3://b", .uploader = 1, .age = 300s, .is_age_known = true}};
+    EXPECT_EQ(found(), "");
+    node(3).offsite_copies[0].is_failing = true;
+    EXPECT_THAT(found(), testing::EndsWith("300 s ago, and its store fails\n"));
+    node(3).offsite_copies[0].uploader = 0;
+    EXPECT_THAT(found(), testing::EndsWith("300 s ago, and no uploader runs\n"));
+}
+
 TEST_F(Doctor, FindsAnEvenNumberOfVoters) {
     survey_.push_back({{NodeId{4}, "n4"}, MemberReport{node(3)}});
     node(4).header.node = NodeId{4};

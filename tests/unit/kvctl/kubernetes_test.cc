@@ -212,6 +212,32 @@ TEST(UndoOfAnObject, DoesNotGuess) {
     EXPECT_EQ(state(sealed + "new", sealed + "old", "leases/shop/a"), omitted(Omission::bookkeeping));
 }
 
+TEST(UndoOfAnObject, LeavesSpecsAndCleanUpsOfBuiltInKindsToKubernetes) {
+    const auto object = [](const char* version, const char* kind, int size) {
+        return json_object(kind, R"("uid":"u")", R"("spec":{"size":)" + std::to_string(size) + "}", version);
+    };
+    for (const auto& [version, kind] : {std::pair("v1", "Pod"),
+                                        {"v1", "PersistentVolumeClaim"},
+                                        {"v1", "PersistentVolume"},
+                                        {"v1", "Node"},
+                                        {"v1", "Namespace"},
+                                        {"batch/v1", "Job"},
+                                        {"storage.k8s.io/v1", "VolumeAttachment"}}) {
+        const std::string present = object(version, kind, 2), namesake = object("example.com/v1", kind, 2);
+        EXPECT_EQ(undone(present, present, object(version, kind, 1)), omitted(Omission::unsafe)) << kind;
+        EXPECT_THAT(undone(namesake, namesake, object("example.com/v1", kind, 1)),
+                    ::testing::HasSubstr(R"("size":1)"))
+            << kind;
+    }
+    for (const auto& [version, kind] : {std::pair("v1", "Namespace"),
+                                        {"v1", "Pod"},
+                                        {"v1", "Node"},
+                                        {"apiextensions.k8s.io/v1", "CustomResourceDefinition"}}) {
+        const std::string created = object(version, kind, 1);
+        EXPECT_EQ(undone(created, created, ""), omitted(Omission::unsafe)) << kind;
+    }
+}
+
 TEST(UndoOfADeletion, WritesOwnersFirstAndGoesOnAfterAnInterruption) {
     const auto owned = [](const std::string& kind, const std::string& uid, const std::string& owner,
                           const std::string& version) {
@@ -250,6 +276,19 @@ TEST(UndoOfAnObject, ToleratesAWriteOfTheStatusAfterThePlan) {
               deployment(3, 1, "good", "new"));
     EXPECT_FALSE(replanned(change, record("k", deployment(3, 1, "third", "new"))));
     EXPECT_FALSE(replanned(change, std::nullopt));
+}
+
+TEST(UndoOfAnObject, DeletesAfterThePlanOnlyTheSameObjectWithTheSameManifest) {
+    const Change deletion{record("k", cart(1, R"("size":1)", 0)), std::nullopt};
+    const auto still_deletes = [&](const std::string& present) {
+        const std::optional<Change> change = replanned(deletion, record("k", present));
+        return change && change->current && !change->target;
+    };
+    EXPECT_TRUE(still_deletes(cart(1, R"("size":1)", 1)));
+    EXPECT_FALSE(still_deletes(cart(2, R"("size":2)", 1)));
+    EXPECT_FALSE(
+        still_deletes(json_object("Cart", R"("uid":"other","generation":1)", R"("spec":{"size":1})")));
+    EXPECT_FALSE(still_deletes("k8s:enc:aescbc:v1:key:sealed"));
 }
 
 TEST(UndoOfADeletion, GivesBackOneOfSeveralOwnersButTakesNoAdoptedObject) {

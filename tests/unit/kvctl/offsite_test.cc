@@ -227,6 +227,18 @@ struct NameStore final : Store {
     std::set<std::string> names;
 };
 
+// Anybody with access to the store can write a plain object.
+TEST(OffsiteObjects, ArePlainOnlyIfNoKeyIsGiven) {
+    const Repository repository(std::make_shared<NameStore>(), "");
+    const std::array identities{age::new_identity()};
+    EXPECT_TRUE(repository.get("object", {}));
+    for (const Result<std::string>& refused :
+         {repository.get("object", identities), repository.get("object.age", {})}) {
+        ASSERT_FALSE(refused);
+        EXPECT_EQ(refused.error().code, Code::permission_denied);
+    }
+}
+
 // After a start from old disks, a later base has a lower index than an earlier one.
 TEST(OffsiteRetention, KeepsTheLogOfEveryBaseThatStays) {
     const auto ends_of_kept_segments = [](std::initializer_list<std::uint64_t> bases, Moment oldest) {
