@@ -1,4 +1,7 @@
 // The history on disk against a model, through compactions, restarts, power cuts, catch-ups and damage.
+#include <fcntl.h>
+
+#include "machine/past_ttl.h"
 #include "storage/history/age_guard.h"
 #include "storage/history_member.h"
 #include "system/harness/noise.h"
@@ -118,6 +121,48 @@ TEST(DiskHistory, TakesNoDamagedValue) {
     member.recorder->flush(member.machine);
     EXPECT_TRUE(member.machine.damage());
     EXPECT_EQ(member.store->files.bytes(), 0U);
+}
+
+// Without it, undo would make a key permanent that was to expire.
+TEST(DiskHistory, NotesWhetherAReplacedOrDeletedValueHadATtl) {
+    for (const milliseconds ttl : {0ms, 60'000ms}) {
+        for (const machine::Change& change :
+             {machine::Change{machine::Put{.key = "k", .value = "new"}},
+              machine::Change{machine::Put{.key = "k", .value = "new", .ttl = 1h}},
+              machine::Change{machine::Delete{.key = "k"}}}) {
+            Member member(1);
+            // The recorder looks up the TTL before a put only while some key has one.
+            (void)member.machine.apply(machine::without_session(machine::Put{.key = "other", .ttl = 1h}));
+            (void)member.machine.apply(
+                machine::without_session(machine::Put{.key = "k", .value = "old", .ttl = ttl}));
+            (void)member.machine.apply(machine::without_session(change));
+            member.record_all();
+            const wire::DiskHistoryReply reply = member.store->reader.changes(
+                {.key = "k", .from = Revision{4}, .last = Revision{4}, .prev_kv = true});
+            const KeyValue previous = reply.events.at(0).previous.value_or(KeyValue{});
+            EXPECT_EQ(previous.value, "old");
+            EXPECT_EQ(previous.ttl == machine::ttl_ended, ttl > 0ms);
+        }
+    }
+}
+
+TEST(DiskHistory, ABlockThatAPowerCutHasTornIsRecordedAgain) {
+    enum class Part : std::uint8_t { head, index, values };
+    for (const Part part : {Part::head, Part::index, Part::values}) {
+        Member member(1);
+        for (int step = 0; step < 20; ++step)
+            member.write();
+        member.record_all();
+        const std::filesystem::path path = member.store->files.path_of(member.store->files.files().back());
+        const Result<File> file = File::open(path, O_RDWR);
+        const Result<BlockHead> head = read_block_head(*file, 0);
+        const std::uint64_t offset =
+            part == Part::head ? 0 : (part == Part::index ? head->index : head->values).offset;
+        ASSERT_TRUE(file->write("torn", offset));
+        member.start();
+        member.record_all();
+        EXPECT_EQ(member.read_and_compare(Revision{2}, member.machine.revision()), 0U) << offset;
+    }
 }
 
 TEST(DiskHistory, NotesAStepOfTheClock) {
