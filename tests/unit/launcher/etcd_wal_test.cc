@@ -25,9 +25,9 @@ std::string bytes_field(int id, const std::string& value) {
     return bytes;
 }
 
-std::string wal_of(const WalRecords& records) {
+// `crc` is the checksum of the earlier files.
+std::string wal_of(const WalRecords& records, std::uint32_t crc = 0) {
     std::string wal;
-    std::uint32_t crc = 0;
     for (const auto& [type, data] : records) {
         crc = storage::hardware_crc32c(crc, data.data(), data.size());
         const std::string record = number_field(1, type) + number_field(2, crc) + bytes_field(3, data);
@@ -82,6 +82,16 @@ TEST(EtcdWal, DamageNeverGivesOtherMembers) {
         const auto altered = restored_cluster_in(wal_of(records));
         ASSERT_TRUE(!altered || altered->members.contains(altered->own_name)) << round;
     }
+}
+
+TEST(EtcdWal, ALaterFileContinuesTheChecksumOfTheEarlierOnes) {
+    const auto is_read = [](const std::string& wal) {
+        return visit_wal(wal, [](WalRecordType, const bolt::ProtobufFields&) { return true; }) == wal.size();
+    };
+    const WalRecords records{{crc_record, ""}, {entry_record, number_field(3, 7)}};
+    for (const std::uint32_t earlier : {0U, 1U, 0xfedcba98U})
+        EXPECT_TRUE(is_read(wal_of(records, earlier))) << earlier;
+    EXPECT_FALSE(is_read(wal_of(records, 1) + wal_of(records, 2))) << "only the first record sets it";
 }
 
 TEST(PeerAddress, AnAdvertisementAddsUrlsOrTlsButMovesNothing) {

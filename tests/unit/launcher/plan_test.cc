@@ -99,6 +99,14 @@ TEST(Plan, NoProtectionGoesWithoutEffect) {
     EXPECT_THAT(planned("--client-cert-auth=false --peer-auto-tls=false"), Not(HasSubstr("error")));
 }
 
+TEST(Plan, PassesOnEachRestrictionOfClientTls) {
+    for (const std::string flag :
+         {"--trusted-ca-file=ca.crt", "--client-cert-auth=true", "--client-crl-file=crl.pem",
+          "--client-cert-allowed-hostname=a", "--cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+          "--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"})
+        EXPECT_THAT(planned("--listen-client-urls https://a:1 " + flag), HasSubstr(flag + " "));
+}
+
 TEST(Plan, SaysWhatDiffersInsteadOfRefusing) {
     for (const auto& [line, warning] :
          {std::pair("--auto-tls", "is not used"),
