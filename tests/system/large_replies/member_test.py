@@ -132,6 +132,18 @@ class SlowReaders(BudgetCase):
             self.assertTrue(reading.result() == {1: list(self.before.kvs), 3: list(self.before.kvs)})
         self.assert_within_budget()
 
+    def test_a_large_revision_is_kept_apart_from_the_next_one(self):
+        relay, client = self.slow_client()
+        replies = self.open_watches(client, dict(under(PODS), prev_kv=True))
+        self.etcd.DeleteRange(**under(PODS))
+        with ThreadPoolExecutor() as pool:
+            reading = pool.submit(next, replies)
+            relay.await_pause()
+            self.etcd.Put(key=PODS + b"next")
+            relay.resume()
+            self.assertTrue([event.prev_kv for event in reading.result().events] == list(self.before.kvs))
+        self.assertEqual([event.kv.key for event in next(replies).events], [PODS + b"next"])
+
     def events_until_other(self, replies):
         previous, ended = {1: [], 3: []}, []
         while len(ended) < 3:
