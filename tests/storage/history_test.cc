@@ -131,8 +131,8 @@ TEST(DiskHistory, NotesWhetherAReplacedOrDeletedValueHadATtl) {
               machine::Change{machine::Put{.key = "k", .value = "new", .ttl = 1h}},
               machine::Change{machine::Delete{.key = "k"}}}) {
             Member member(1);
-            // The recorder looks up the TTL before a put only while some key has one.
-            (void)member.machine.apply(machine::without_session(machine::Put{.key = "other", .ttl = 1h}));
+            // No other key has a TTL, so a plain put removes the last one.
+            (void)member.machine.apply(machine::without_session(machine::Put{.key = "other"}));
             (void)member.machine.apply(
                 machine::without_session(machine::Put{.key = "k", .value = "old", .ttl = ttl}));
             (void)member.machine.apply(machine::without_session(change));

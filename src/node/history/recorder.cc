@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "machine/migration/step.h"
+#include "machine/past_ttl.h"
 
 namespace kvbus::node {
 namespace {
@@ -31,10 +32,12 @@ Revision successor(Revision revision) {
     return Revision{revision.value + 1};
 }
 
-// The lookup is spared for a put while no key has a TTL.
 std::chrono::milliseconds previous_ttl_of(const machine::Event& event, const machine::Machine& machine) {
-    if (!event.previous || (event.is_put && !machine.has_key_deadlines())) return {};
-    return machine.time_to_live(event.record.key, Revision{event.record.mod_revision.value - 1});
+    if (!event.previous) return {};
+    const auto ttl = machine.time_to_live(event.record.key, Revision{event.record.mod_revision.value - 1});
+    // While no key has a TTL, an overwritten value counts as permanent unless it is known to have had one.
+    const bool is_presumed_permanent = event.is_put && !machine.has_key_deadlines();
+    return is_presumed_permanent && ttl != machine::ttl_ended ? std::chrono::milliseconds{} : ttl;
 }
 
 }  // namespace
