@@ -16,6 +16,9 @@ SEEDS = int(os.environ.get("KVBUS_TEST_SEEDS", 6))
 
 
 class RevertCase(KvctlCase):
+    def revision(self):
+        return json.loads(self.sh("kvctl get none -w json"))["header"]["revision"]
+
     def values(self, prefix="", revision=0):
         reply = json.loads(self.sh(f"kvctl get --prefix '{prefix}' --rev {revision} -w json"))
         return {base64.b64decode(kv["key"]): base64.b64decode(kv.get("value", "")) for kv in reply.get("kvs", [])}
