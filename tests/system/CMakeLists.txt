@@ -6,7 +6,7 @@ find_package(CLI11 REQUIRED)
 add_library(system_harness STATIC
   harness/cluster.cc harness/log_reader.cc harness/outcome.cc harness/process.cc harness/program.cc harness/small_disk.cc harness/steady_writes.cc harness/table.cc
   harness/test_dir.cc)
-target_link_libraries(system_harness PUBLIC raw_connection kvbus_client kvbus_base linearizability raw_connection)
+target_link_libraries(system_harness PUBLIC kvbus_client kvbus_base linearizability raw_connection)
 target_include_directories(system_harness PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 target_compile_definitions(system_harness
   PRIVATE KVBUS_TEST_KVD="$<TARGET_FILE:kvd>" KVBUS_TEST_KVCTL="$<TARGET_FILE:kvctl>")
