@@ -111,6 +111,21 @@ class OneMember(OffsiteCase):
         self.await_copied()
         self.assert_restores(revisions[-1])
 
+    def test_the_latest_state_before_a_gap_restores_if_only_a_base_has_it(self):
+        revision = self.write_segments(1)[0]
+        self.stop("uploader")
+        self.start_uploader(flags="--interval 100ms --keep 12s", says=f"at revision {revision} ")  # A base is due after a quarter of that time.
+        self.stop("uploader")
+        self.start_uploader()
+        self.write_segments(1)
+        lost = self.objects("log")
+        self.write_segments(1)
+        self.stop("uploader")
+        for segment in lost:
+            segment.unlink()
+        self.says("kvctl snapshot restore copy --data-dir x", 3, f"The latest state before that is revision {revision},")
+        self.assert_restores(revision, f"--rev {revision}")
+
     def test_a_dead_uploader_is_missed_until_its_copy_is_forgotten(self):
         doctor = f"{kvctl_at(self, 'n1')} doctor"
         self.assertRegex(self.sh(f"{kvctl_at(self, 'n1')} disk-history erase marked-key --yes"), r"copy keeps the values until 20\S+Z")

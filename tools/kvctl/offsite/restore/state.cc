@@ -269,19 +269,29 @@ Result<LoadedBackup> load_state(const std::string& url, const SourceFlags& flags
     if (!source) return source.error();
     const Target& target = flags.target;
     std::optional<Error> damage;
+    const Base* at_revision = nullptr;
     for (const Base& base : std::views::reverse(source->bases)) {
+        if (!base.is_complete || base.time > target.until.value_or(base.time)) continue;
+        if (target.revision && base.revision > target.revision) continue;
         // A revision's first state does not depend on which bases exist yet, unless a chain starts within it.
-        const bool is_beyond_revision =
-            base.revision > target.revision ||
-            (base.revision == target.revision && !base.starts_chain && &base != &source->bases.front());
-        const bool is_later =
-            base.time > target.until.value_or(base.time) || (target.revision && is_beyond_revision);
-        if (!base.is_complete || is_later) continue;
+        if (base.revision == target.revision && !base.starts_chain) {
+            at_revision = &base;
+            continue;
+        }
         Result<LoadedBackup> state = load_base(*source, base);
-        if (state) return replay_from(*source, base, std::move(*state), target);
-        if (!is_damage(state.error())) return state;
-        write_warning(state.error().message + "; an older base is tried");
-        damage = damage.value_or(state.error());
+        if (!state && is_damage(state.error())) {
+            write_warning(state.error().message + "; an older base is tried");
+            damage = damage.value_or(state.error());
+            continue;
+        }
+        if (state) state = replay_from(*source, base, std::move(*state), target);
+        if (state || !is_damage(state.error()) || at_revision == nullptr) return state;
+        break;
+    }
+    // A base is sent beside the log, so it may have arrived without the entries that lead to its revision.
+    if (at_revision != nullptr) {
+        Result<LoadedBackup> state = load_base(*source, *at_revision);
+        return state ? replay_from(*source, *at_revision, std::move(*state), target) : state.error();
     }
     const Base& oldest = *std::ranges::find(source->bases, true, &Base::is_complete);
     return damage.value_or(invalid_input("the copy begins with revision " +
