@@ -61,7 +61,7 @@ ROWS = [
     Row("changes", ROOT, "REVISION|No "),
     Row("disk-history status", ANYBODY, "m1"),
     Row("disk-history erase --yes", ROOT, "Erased"),
-    Row("snapshot save $n.$RANDOM.kvb", ROOT, "saved", like_etcdctl=True),
+    Row("snapshot save $(mktemp -u XXXXXXXXXX.kvb)", ROOT, "saved", like_etcdctl=True),
     Row("snapshot rotate backups", ROOT, "kvb"),
     Row("offsite copy copy --unencrypted", ROOT, "Copied a base", runs_on=True),
     Row("offsite forget copy", ROOT, "no longer expect"),

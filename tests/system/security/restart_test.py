@@ -5,7 +5,7 @@ from etcd_member.fixture import NAMES
 from kvctl.client_url import USERS, ClientUrlCase, certificate
 
 CALLERS = ("root", "alice", "server")  # The certificate `server` names no user.
-READS = {"get app/k --consistency s": {"root", "alice"}, "get other --consistency s": {"root"}, "snapshot save $RANDOM.db": {"root"}}
+READS = {"get app/k --consistency s": {"root", "alice"}, "get other --consistency s": {"root"}, "snapshot save $(mktemp -u XXXXXXXXXX.db)": {"root"}}
 CHANGES = ("user add bob --no-password", "user grant-role alice root", "role delete app", "auth disable",
            "member add m4 --peer-urls http://127.0.0.1:1 --learner", "member remove 1234")
 DENIALS = ("permission denied", "may not", "was removed", "only itself")
