@@ -66,7 +66,8 @@ def roff(text: str) -> str:
 
 def listed(entries: list[list[str]]) -> Iterator[str]:
     for term, meaning in entries:
-        yield f".TP\n\\fB{roff(term)}\\fR\n{roff(meaning)}"
+        breakable = re.sub(r",(?=\S)", r",\\:", roff(term))  # A default may be a list that is longer than a line.
+        yield f".TP\n\\fB{breakable}\\fR\n{roff(meaning)}"
 
 
 def prose(lines: list[str]) -> Iterator[str]:
