@@ -1,4 +1,6 @@
 """A real etcd starts from each kind of file that kvbus writes for it, and has the same keys, history, leases and users."""
+import json
+
 from backups.exports_test import DATABASE, EXPORTED
 from backups.fixture import restore, run_etcd
 from etcd_api.fixture import b64, revision_of
@@ -40,7 +42,7 @@ class IntoEtcd(MemberCase):
     def state_of(self, node):
         state = {"revision": revision_of(self.call("kv/range", ALL, node=node)), "events": []}
         self.assertEqual(state["revision"], self.last)
-        self.assertEqual(self.refusal("kv/range", ALL | {"revision": self.compacted - 1}, node=node)[1], OUT_OF_RANGE)
+        self.assertEqual(json.load(self.open("kv/range", ALL | {"revision": self.compacted - 1}, node=node))["code"], OUT_OF_RANGE)
         for revision in range(self.compacted, self.last + 1):
             state[revision] = self.call("kv/range", ALL | {"revision": revision}, node=node)["kvs"]
         watch = self.watch({"create_request": ALL | {"start_revision": self.compacted + 1, "prev_kv": True}}, node=node)
