@@ -72,6 +72,8 @@ class Keys(EtcdCase):
         self.assertEqual(keys(limit=19), (list(range(10, 29)), "20", True))
         self.assertEqual(keys(limit=18, sort_target="MOD", sort_order="ASCEND"), (list(range(29, 11, -1)), "20", True))
         self.assertEqual(keys(limit=18, sort_target="MOD"), (list(range(28, 10, -1)), "20", True))  # sorts what the limit fetched
+        for bound in ({"min_mod_revision": 1}, {"max_mod_revision": 1000}, {"min_create_revision": 1}, {"max_create_revision": 1000}):
+            self.assertEqual(keys(limit=18, sort_target="MOD", **bound), (list(range(29, 11, -1)), "20", True), bound)  # A filter fetches all.
 
     def test_a_quota_refuses_what_would_not_fit_and_takes_removals(self):
         self.serve(section='quota-backend-bytes = "1MiB"\n')
