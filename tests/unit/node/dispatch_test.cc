@@ -231,6 +231,21 @@ TEST_F(Dispatch, AWriteOfAClosedConnectionDoesNotWaitForALeader) {
     EXPECT_EQ(version_of(cluster_, 1, "k"), 1U) << "a client need not wait for its reply";
 }
 
+TEST_F(Dispatch, AWriteOfAClosedConnectionIsNotSentAgainToTheSameLeader) {
+    cluster_.advance(3s);
+    const raft::Role before = cluster_.node(3).core().role();
+    for (const char* client : {"gone", "waiting"})
+        cluster_.request(3, client, within(60s, put(1, client, "v")));
+    cluster_.node(3).turn(cluster_.now());
+    cluster_.transport(3).frames.clear();
+    cluster_.reply_port(3).closed.insert("gone");
+    cluster_.advance(3s);
+    ASSERT_EQ(cluster_.node(3).core().role(), before);
+    EXPECT_EQ(version_of(cluster_, 1, "gone"), 0U);
+    EXPECT_EQ(version_of(cluster_, 1, "waiting"), 1U);
+    EXPECT_EQ(under_way(3), 0U);
+}
+
 TEST_F(Dispatch, TheLeaderDropsAWriteThatHasExpiredOnTheLink) {
     cluster_.advance(3s);
     cluster_.request(3, "c", within(300ms, put(1, "k", "v")));
