@@ -90,6 +90,28 @@ TEST_F(Preference, AShortLeadershipDoublesTheWait) {
     EXPECT_EQ(role().leader, NodeId{3});
 }
 
+TEST_F(Preference, OnlyALeadershipOfFortyWaitsEndsTheDoubling) {
+    cluster.config().preference_wait = seconds{1};
+    for (const int node : {1, 2})
+        cluster.restart(node);
+    start_with_priority(3, 1);
+    const auto time_to_return_after_leading_for = [&](Duration leadership) {
+        cluster.advance(leadership);
+        cluster.cut(3);
+        cluster.advance(seconds{3});
+        cluster.heal();
+        seconds waited{};
+        for (; role().leader != NodeId{3} && waited < seconds{20}; ++waited)
+            cluster.advance(seconds{1});
+        return waited.count();
+    };
+    cluster.advance(seconds{4});
+    ASSERT_EQ(role().leader, NodeId{3});
+    EXPECT_GT(time_to_return_after_leading_for(seconds{1}), 2);
+    EXPECT_GT(time_to_return_after_leading_for(seconds{30}), 4);
+    EXPECT_LE(time_to_return_after_leading_for(seconds{40}), 3);
+}
+
 TEST_F(Preference, ALeaderThatWasChosenStays) {
     start_with_priority(3, 1);
     cluster.advance(seconds{1});
