@@ -97,6 +97,33 @@ TEST_F(SlowFourthMember, SetsThePaceAsALearnerThatLagsOnlyOnceItsPromotionIsWant
     EXPECT_LE(write_for(1s, SlowDisk::narrow), 25U);
 }
 
+TEST_F(SlowFourthMember, SetsThePaceWhileItCatchesUpAlsoAsALearnerThatWantsNoVote) {
+    std::uint64_t requests = 0;
+    const auto write_ten = [&] {
+        for (int count = 0; count < 10; ++count, cluster.advance(10ms))
+            cluster.request(1, "writer", put(++requests, "key", std::string(20'000, 'v')));
+    };
+    // The learner would store its whole backlog in one sync, so this answers for it, entry by entry.
+    const auto write_for_a_second = [&] {
+        const Revision before = cluster.node(1).machine().revision();
+        for (int step = 0; step < 10; ++step) {
+            const raft::Status status = cluster.node(1).core().status();
+            const Index match = status.followers.at(2).match + 1;
+            const raft::Message reply{status.role.term, raft::AppendReply{.accepted = true, .match = match}};
+            cluster.deliver(1, cluster.frame(4, 1, reply));
+            write_ten();
+        }
+        return cluster.node(1).machine().revision().value - before.value;
+    };
+    while (requests < 30)
+        write_ten();
+    add_learner(true);
+    cluster.settle();
+    (void)write_for_a_second();
+    ASSERT_EQ(health(), raft::Health::catching_up);
+    EXPECT_LE(write_for_a_second(), 25U);
+}
+
 TEST_F(SlowFourthMember, IsNamedInTheStatusWhileWritesWaitForIt) {
     const auto status = [&] { return cluster.node(1).status(cluster.now()); };
     add_learner(true);
