@@ -47,8 +47,12 @@ TEST_F(Load, ABusyMemberEstimatesFromFewSamplesEvenIfItsClientsAlternate) {
     const std::vector<wire::LoadShare> clients = meter_.by_client(now_);
     ASSERT_EQ(clients.size(), 2U);
     EXPECT_EQ(clients[0].name, "large");
-    for (const wire::LoadShare& share : clients)
-        EXPECT_NEAR(static_cast<double>(share.calls_per_second), 10'000, 2500) << share.name;
+    for (const std::vector<wire::LoadShare>& shares : {clients, meter_.by_prefix(now_)}) {
+        for (const auto& [share, bytes] : {std::pair(shares.at(0), 10'000.0), {shares.at(1), 100.0}}) {
+            EXPECT_NEAR(static_cast<double>(share.calls_per_second), 10'000, 2500) << share.name;
+            EXPECT_NEAR(static_cast<double>(share.bytes_per_second) / bytes, 10'000, 2500) << share.name;
+        }
+    }
     EXPECT_LT(samples_, 3000);
 
     for (int count = 0; count < 600; ++count, now_ += 100ms)
