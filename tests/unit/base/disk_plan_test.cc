@@ -169,6 +169,23 @@ TEST(DiskPlan, TheHistoryYieldsBeforeTheArchive) {
     EXPECT_GT(plan_disk(disk).archive_leaves_free, disk.state_bytes + disk.free_min);
 }
 
+// The history shrinks by whole files, and only after the log has grown.
+TEST(DiskPlan, TheHistoryYieldsWellBeforeASnapshotWouldBreakTheMinimum) {
+    for (const std::uint64_t state_bytes : {mib, 100 * mib, 1000 * mib}) {
+        for (const std::uint64_t log_bytes : {mib, 100 * mib, 1000 * mib}) {
+            for (const bool follows_snapshot : {false, true}) {
+                const DiskState disk{.free_min = 64 * mib,
+                                     .state_bytes = state_bytes,
+                                     .log_bytes = log_bytes,
+                                     .history_bytes = 100 * mib,
+                                     .follows_snapshot = follows_snapshot};
+                EXPECT_GE(plan_disk(disk).history_leaves_free, state_bytes + disk.free_min + 16 * mib)
+                    << state_bytes << " " << log_bytes << " " << follows_snapshot;
+            }
+        }
+    }
+}
+
 TEST(DiskPlan, WritesWaitForFilesThatAreBeingFreed) {
     DiskState disk{.free_bytes = 80 * mib,
                    .free_min = 64 * mib,
