@@ -1,11 +1,15 @@
 #include <set>
 
 #include <gmock/gmock.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "base/random.h"
 #include "base/text.h"
+#include "kvctl/offsite/upload/segment_builder.h"
 #include "kvctl/offsite/upload/uploader.h"
 #include "unit/kvctl/offsite_checks.h"
+#include "wire/batch.h"
 
 namespace kvbus::kvctl::offsite {
 namespace {
@@ -160,6 +164,52 @@ TEST(BucketUrls, NameAnOriginAPathAndAPrefix) {
     for (const char* wrong : {"s3://", "s3://id:secret@b", "s3://b?regoin=r", "s3://b?path-style=1",
                               "s3://b?profile=p", "s3://b?endpoint=ftp://h", "s3://b?endpoint=https://h/b"})
         EXPECT_EQ(address_of(wrong), "error") << wrong;
+}
+
+TEST(BucketCredentials, ComeFromTheUrlsProfileThenFromVariablesThenFromAnyProfile) {
+    constexpr std::string_view profiles =
+        "[default]\naws_access_key_id=of-default\naws_secret_access_key=s\n"
+        "[dr]\naws_access_key_id=of-dr\naws_secret_access_key=s\n";
+    const int file = memfd_create("credentials", MFD_CLOEXEC);
+    ASSERT_EQ(write(file, profiles.data(), profiles.size()), std::ssize(profiles));
+    using Environment = std::map<std::string, std::string>;
+    const auto source_of = [&](std::string_view url, std::initializer_list<Environment> parts) {
+        Environment variables{{"HOME", "/nonexistent"},
+                              {"AWS_SHARED_CREDENTIALS_FILE", "/proc/self/fd/" + std::to_string(file)}};
+        for (const Environment& part : parts)
+            variables.insert(part.begin(), part.end());
+        const Result<BucketSettings> found =
+            bucket_settings(url, [&](const char* name) { return variables[name]; });
+        return found ? found->credentials.key_id + found->web_identity.role : found.error().message;
+    };
+    const Environment key{{"AWS_ACCESS_KEY_ID", "of-variable"}, {"AWS_SECRET_ACCESS_KEY", "s"}},
+        token{{"AWS_WEB_IDENTITY_TOKEN_FILE", "token"}, {"AWS_ROLE_ARN", "role"}},
+        profile{{"AWS_PROFILE", "dr"}};
+    EXPECT_EQ(source_of("s3://b?profile=default", {key, token, profile}), "of-default");
+    EXPECT_EQ(source_of("s3://b", {key, token, profile}), "of-variable");
+    EXPECT_EQ(source_of("s3://b", {token, profile}), "role");
+    EXPECT_EQ(source_of("s3://b", {profile}), "of-dr");
+    EXPECT_EQ(source_of("s3://b", {}), "of-default");
+    close(file);
+}
+
+// A restore to a moment must have the writes that the uploader has read only later.
+TEST(OffsiteSegments, DateAWriteByWhenItWasMade) {
+    using std::chrono::seconds;
+    constexpr seconds now{1'000'000}, cluster_time{500};
+    const auto age_of_write = [&](seconds before_last_entry, seconds idle) {
+        wire::BatchBuilder batch;
+        batch.add(machine::without_session(machine::Put{"key", "value"}));
+        const raft::Entry entry{.type = raft::EntryType::commands,
+                                .data = Blob::copy_of(batch.finish(cluster_time - before_last_entry))};
+        SegmentBuilder builder(ClusterId{1}, {Index{1}, 1});
+        builder.add({.epoch = 1, .cluster_time = cluster_time, .idle = idle, .entries = {entry}}, now);
+        return now - builder.take().first.time;
+    };
+    for (const seconds before_last_entry : {seconds{0}, seconds{7}}) {
+        for (const seconds idle : {seconds{0}, seconds{60}})
+            EXPECT_EQ(age_of_write(before_last_entry, idle), before_last_entry + idle);
+    }
 }
 
 Segment segment_of(std::uint64_t after, std::uint64_t last, std::uint64_t previous_epoch,
