@@ -150,6 +150,20 @@ class SeveralMembers(HistoryCase):
         self.wait_for_log("m3", f"the history on disk has a gap before revision {deleted + 1}")
         wait_for(lambda: self.status()["m3"]["firstRevision"] is None, self.status)
 
+    def test_a_gap_ends_where_the_longest_history_begins(self):
+        """At level 19 no member copies what it lacks."""
+        names = ["m1", "m2"]
+        self.bootstrap(names, "--hold-level=19", "--disk-history=off")
+        self.use("m1")
+        for name in names:
+            self.sh(f"kvctl put a before-{name}")
+            self.compact()
+            self.ctl(name, "put stores the-commit-index")
+            self.restart([name], "--hold-level=19", "--disk-history=on")
+        for name in names:
+            self.use(name)
+            self.says("kvctl get a --rev 2", 4, "revisions up to 3 are compacted")
+
     def test_another_member_covers_a_gap(self):
         """At level 19 no member repairs its files. The third one holds the level throughout."""
         self.bootstrap(THREE, "--hold-level=19")
