@@ -139,6 +139,24 @@ class Objects(ObjectsCase):
         self.says(f"{RESTORE} --skip-conflicts", 0, 'the volume "disk" of "/registry/persistentvolumeclaims/shop/data" is gone')
         self.assertEqual(self.value("services/specs/shop/web"), "")
 
+    def test_a_namespace_or_volume_that_is_gone_or_going_is_named(self):
+        def preview(objects):
+            self.store(objects)
+            return self.sh("kvctl revert --object pvc/shop/data --dry-run 2>&1 || true")
+
+        def volume(claim="claim", policy="Retain", **metadata):
+            return {"persistentvolumes/disk": stored("PersistentVolume", "disk", metadata=metadata, spec={"claimRef": {"uid": claim}, "persistentVolumeReclaimPolicy": policy})}
+
+        terminating = {"deletionTimestamp": "2026-03-10T12:00:00Z"}
+        self.store({"persistentvolumeclaims/shop/data": stored("PersistentVolumeClaim", "claim", spec={"volumeName": "disk"})})
+        self.sh("kvctl del /registry/persistentvolumeclaims/shop/data")
+        self.assertIn('the namespace "shop" is deleted or terminating', preview(volume()))
+        self.assertNotRegex(preview({"namespaces/shop": stored("Namespace", "shop")}), 'the namespace "shop"|the volume "disk"')
+        for objects, caveat in ((volume(**terminating), "is being deleted"), (volume(claim="other"), "belongs to another claim now"),
+                                (volume(policy="Delete"), "is released with the reclaim policy Delete"),
+                                ({"namespaces/shop": stored("Namespace", "shop", metadata=terminating)}, 'the namespace "shop" is deleted or terminating')):
+            self.assertIn(caveat, preview(objects))
+
     def test_an_interrupted_restore_goes_on_with_a_revision_for_each_object(self):
         count = 1500
         self.create_namespace({f"configmaps/shop/c{number}": stored("ConfigMap", f"c{number}") for number in range(count)})
