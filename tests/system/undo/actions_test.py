@@ -238,8 +238,10 @@ class Actions(ActionsCase):
         self.store({"namespaces/shop": stored("Namespace", "shop", metadata=TERMINATING)})
         renew("2001-01-01T00:00:00.000000Z")
         self.says(RESTORE, 6, "the controller manager cp1 goes on deleting")
+        before_renewal = time.monotonic()
         renew("2101-01-01T00:00:00.000000Z")
         self.eventually(RESTORE)
+        self.assertGreater(time.monotonic() - before_renewal, 3, "the Lease lasts for its duration")
 
     def test_objects_that_the_history_skips_are_named(self):
         self.restart(["m1"], "--disk-history-skip=/registry/secrets/,/registry/events/")
