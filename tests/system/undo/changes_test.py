@@ -1,7 +1,10 @@
 """The rows of `kvctl changes`, and its search."""
+import re
 import time
 
+from harness.clock import set_clock
 from undo.actions_test import TERMINATING, ActionsCase, written_by
+from undo.clock_test import ClockCase
 from undo.objects_test import owned_by, stored
 
 
@@ -60,3 +63,23 @@ class Changes(ActionsCase):
         time.sleep(0.3)  # The history has times to 0.1 s.
         self.store({"secrets/shop/late": stored("Secret", "late", metadata=written_by("other"))})
         self.assertEqual([row["object"] for row in self.rows(f"--until {until}")], ["secrets/shop/early"])
+
+
+class Neighbours(ClockCase, ActionsCase):
+    def test_they_are_of_the_same_seconds_or_deletions_of_the_last_minute_in_the_same_namespace(self):
+        deletions = {-300: "shop/long-before", -45: "shop/teardown", -35: "other/elsewhere", 0: "shop/own", 100: "shop/later"}
+        creations = {-25: "shop/created", -4: "other/just-before"}
+        set_clock(self, "m1", -1000)
+        self.store({f"secrets/{key}": stored("Secret", key) for key in deletions.values()})
+        revisions, began = {}, time.monotonic()
+        for seconds, key in sorted((deletions | creations).items()):
+            set_clock(self, "m1", seconds - int(time.monotonic() - began))
+            if seconds in deletions:
+                self.delete(f"secrets/{key}")
+            else:
+                self.store({f"secrets/{key}": stored("Secret", key, metadata=written_by(key))})
+            revisions[key] = self.revision()
+        self.compact()
+        self.restart(["m1"])  # Only the times on disk remain.
+        preview = self.sh(f"kvctl revert --action {revisions['shop/own']} --dry-run 2>&1")
+        self.assertEqual(re.findall(r"\? \d+ \w+ Secret secrets/(\S+)", preview), ["shop/teardown", "other/just-before"], preview)

@@ -9,10 +9,12 @@ from undo.fixture import THREE, HistoryCase
 DAY_SECONDS = 86_400
 
 
-class WrongClock(HistoryCase):
+class ClockCase(HistoryCase):
     def run_member(self, name, *flags, wait=True):
         return super().run_member(name, *flags, wait=wait, prefix=["env", f"LD_PRELOAD={CLOCK}", clock_variable(self)])
 
+
+class WrongClock(ClockCase):
     def test_by_default_a_change_stays_for_a_week(self):
         self.bootstrap(["m1"])
         self.use("m1")
