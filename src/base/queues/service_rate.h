@@ -18,11 +18,18 @@ class ServiceRate {
         : period_(period), sample_min_(sample_min) {}
 
     void reset() { *this = ServiceRate(period_, sample_min_); }
-    void note_served(std::uint64_t cost) {
+    // A caller that counts requests may also give their size.
+    void note_served(std::uint64_t cost, std::uint64_t size = 0) {
         served_ += cost;
         served_in_all_ += cost;
+        served_size_ += size;
     }
-    [[nodiscard]] std::uint64_t per_second() const { return rate_; }  // 0 until the rate has been steady
+    [[nodiscard]] std::uint64_t per_second() const {
+        return steady_.rate;
+    }  // 0 until the rate has been steady
+    [[nodiscard]] std::uint64_t mean_size() const {
+        return steady_.mean_size;
+    }  // while that rate was measured
     // The average since the start, steady or not. It is 0 until there was time and work for two short
     // periods.
     [[nodiscard]] std::uint64_t average_per_second(Instant now) const {
@@ -34,26 +41,30 @@ class ServiceRate {
     void measure(Instant now) {
         if (start_ == never) {
             start_ = period_start_ = now;
-            served_ = served_in_all_ = 0;
+            served_ = served_in_all_ = served_size_ = 0;
         }
         if (now - period_start_ < (served_ >= sample_min_ ? period_ / 4 : period_)) return;
         const auto milliseconds = static_cast<std::uint64_t>(to_milliseconds(now - period_start_));
-        const std::uint64_t latest = std::exchange(served_, 0) * 1000 / milliseconds;
-        const std::uint64_t previous = std::exchange(latest_rate_, latest);
-        const std::uint64_t higher = std::max(latest, previous);
-        if (higher < 2 * std::min(latest, previous)) rate_ = higher;
+        const Sample latest{served_ * 1000 / milliseconds, served_ == 0 ? 0 : served_size_ / served_};
+        const Sample previous = std::exchange(latest_, latest);
+        const Sample higher = std::ranges::max(latest, previous, {}, &Sample::rate);
+        if (higher.rate < 2 * std::min(latest.rate, previous.rate)) steady_ = higher;
+        served_ = served_size_ = 0;
         period_start_ = now;
     }
 
   private:
+    struct Sample {
+        std::uint64_t rate = 0, mean_size = 0;
+    };
+
     Duration period_;
     std::uint64_t sample_min_;
 
     Instant start_ = never, period_start_ = never;
     std::uint64_t served_in_all_ = 0;
-    std::uint64_t served_ = 0;  // in this period
-    std::uint64_t latest_rate_ = 0;
-    std::uint64_t rate_ = 0;
+    std::uint64_t served_ = 0, served_size_ = 0;  // in this period
+    Sample latest_, steady_;
 };
 
 }  // namespace kvbus

@@ -197,7 +197,7 @@ void Ticket::stop_waiting() {
 }
 
 void Ticket::note_served() {
-    if (is_open_) backlog().note_served();
+    if (is_open_) backlog().note_served(place_.cost);  // Its last wait was for the node.
     if (route_.kind == Kind::write) admission_.has_written_ = true;
 }
 
@@ -220,7 +220,10 @@ bool Ticket::pass(Stage stage, Lane& lane, std::uint64_t cost, bool is_batched) 
     awaited_ = stage;
     place_.cost = cost;
     lane.join(place_);
-    if (route_.is_unary) ++backlog().queued;
+    if (route_.is_unary) {
+        ++backlog().queued;
+        backlog().queued_cost += awaited_cost();
+    }
     if (stage <= upload) ++account_->waiting_uploads;
     return false;
 }
@@ -236,8 +239,16 @@ void Ticket::grant() {
     if (route_.kind == Kind::stream && holds(node)) leave(node);
 }
 
+// The lanes for uploads count only bytes.
+std::uint64_t Ticket::awaited_cost() const {
+    return place_.cost + (*awaited_ <= upload ? request_overhead_cost : 0);
+}
+
 void Ticket::end_wait() {
-    if (route_.is_unary) --backlog().queued;
+    if (route_.is_unary) {
+        --backlog().queued;
+        backlog().queued_cost -= awaited_cost();
+    }
     if (*awaited_ <= upload) --account_->waiting_uploads;
     awaited_.reset();
 }

@@ -149,6 +149,7 @@ class Ticket {
     [[nodiscard]] bool pass(Stage stage, Lane& lane, std::uint64_t cost, bool is_batched = false);
     [[nodiscard]] bool pass_shared_upload();
     void grant();
+    [[nodiscard]] std::uint64_t awaited_cost() const;
     void end_wait();
     void resize(Stage stage, std::uint64_t cost);
     void leave(Stage stage);

@@ -20,11 +20,12 @@ struct WaitLimits {
 
 class Backlog {
   public:
-    std::size_t open = 0;     // unary calls that have begun and not ended
-    std::size_t waiting = 0;  // those whose request has not run yet
-    std::size_t queued = 0;   // those of them that wait for a lane, rather than for their client
+    std::size_t open = 0;           // unary calls that have begun and not ended
+    std::size_t waiting = 0;        // those whose request has not run yet
+    std::size_t queued = 0;         // those of them that wait for a lane, rather than for their client
+    std::uint64_t queued_cost = 0;  // of those calls: their bytes, and an overhead for each
 
-    void note_served() { rate_.note_served(1); }
+    void note_served(std::uint64_t cost = 0) { rate_.note_served(1, cost); }
 
     // `timeout` is the call's own. A client has at most `streams_max` calls open.
     [[nodiscard]] std::optional<Refusal> judge(Instant now, Duration timeout, WaitLimits limits,
@@ -42,7 +43,7 @@ class Backlog {
         rate_.measure(now);
         std::uint64_t rate = rate_.per_second();
         if (rate == 0 && limits.is_saturated) rate = rate_.average_per_second(now);
-        const std::chrono::milliseconds wait{rate == 0 ? 0 : waiting * 1000 / rate};
+        const std::chrono::milliseconds wait{rate == 0 ? 0 : weighted_waiting() * 1000 / rate};
 
         const bool is_overloaded = is_refusing && last_refusal_ >= first_refusal_ + overload_period;
         if (is_overloaded && timeout < patient_timeout_min && wait > limits.in_overload)
@@ -65,6 +66,15 @@ class Backlog {
 
   private:
     static constexpr Instant long_ago = Instant{} - BacklogLimit::overload_time_max;
+
+    // A rate that was measured on large calls says too little of small ones, so these count as fractions.
+    // Large calls never count for more than one, since their bytes may not be what limits the rate.
+    [[nodiscard]] std::uint64_t weighted_waiting() const {
+        if (rate_.mean_size() == 0) return waiting;
+        // A read that waits for its next page is queued, but has run.
+        const std::uint64_t unqueued = waiting - std::min(waiting, queued);
+        return std::min<std::uint64_t>(waiting, unqueued + queued_cost / rate_.mean_size());
+    }
 
     ServiceRate rate_{rate_period, rate_sample_min};  // of the calls that have succeeded while others waited
     std::size_t peak_ = 0;                            // of `open`, over the same time

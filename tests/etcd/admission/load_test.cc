@@ -43,6 +43,23 @@ TEST_P(AdmissionUnderLoad, ABurstThatFitsItsDeadlineIsServed) {
     EXPECT_GT(writers.longest, 4s);
 }
 
+TEST_P(AdmissionUnderLoad, ABurstOfSmallCallsIsNotJudgedByTheRateOfLargeOnes) {
+    constexpr std::size_t large_bytes = 100'000;
+    model_.set_capacity(20, large_bytes);
+    const auto& large = model_.add({.value_bytes = large_bytes, .timeout = 7s, .callers = 40});
+    auto& small = model_.add({.timeout = 7s, .account = large.account});
+    model_.run(5s);
+    small.due_calls = static_cast<double>(model_.random.between(500, 2000));
+    model_.run(10s);
+    EXPECT_EQ(large.failed() + small.failed(), 0U);
+    EXPECT_GE(small.served, 500U);
+
+    small.rate = 5000;
+    small.timeout = 2s;
+    model_.run(5s);
+    EXPECT_GT(small.refused[Refusal::backlog], 0U) << "a flood of small calls is still refused";
+}
+
 TEST_P(AdmissionUnderLoad, AnOverloadEndsWithItsCauseAndSparesOthers) {
     const Duration timeout = std::chrono::seconds{model_.random.between(2, 10)};
     auto& flood = model_.add({.value_bytes = value_bytes_, .timeout = timeout, .rate = 3 * capacity_});

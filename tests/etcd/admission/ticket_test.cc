@@ -51,7 +51,7 @@ class Tickets : public ::testing::Test {
                  &account_->large_reads})
             EXPECT_EQ(lane->used().calls + lane->used().cost + lane->waiting(), 0U);
         for (const Backlog& backlog : {account_->writes.backlog, account_->others.backlog})
-            EXPECT_EQ(backlog.open + backlog.waiting + backlog.queued, 0U);
+            EXPECT_EQ(backlog.open + backlog.waiting + backlog.queued + backlog.queued_cost, 0U);
         EXPECT_EQ(quotas_.request_bytes.used() + quotas_.waiting_bytes.used() + quotas_.waiting_calls.used(),
                   0U);
         EXPECT_FALSE(admission_.holds_back(*account_));
