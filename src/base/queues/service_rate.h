@@ -24,12 +24,9 @@ class ServiceRate {
         served_in_all_ += cost;
         served_size_ += size;
     }
-    [[nodiscard]] std::uint64_t per_second() const {
-        return steady_.rate;
-    }  // 0 until the rate has been steady
-    [[nodiscard]] std::uint64_t mean_size() const {
-        return steady_.mean_size;
-    }  // while that rate was measured
+    // Both are 0 until the rate has been steady, and come from the same period.
+    [[nodiscard]] std::uint64_t per_second() const { return steady_.rate; }
+    [[nodiscard]] std::uint64_t mean_size() const { return steady_.mean_size; }
     // The average since the start, steady or not. It is 0 until there was time and work for two short
     // periods.
     [[nodiscard]] std::uint64_t average_per_second(Instant now) const {
