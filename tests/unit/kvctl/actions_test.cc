@@ -7,6 +7,7 @@
 #include "kvctl/kubernetes/actions/summary.h"
 #include "kvctl/kubernetes/resource_names.h"
 #include "kvctl/text_forms.h"
+#include "unit/kvctl/kubernetes_objects.h"
 
 namespace kvbus::kvctl::kubernetes {
 namespace {
@@ -352,6 +353,33 @@ TEST(ResourceNames, AreThoseOfKubectl) {
                      R"("spec":{"group":"example.com","names":{"plural":"carts","shortNames":["ct"]}}})")
             .value());
     EXPECT_TRUE(short_name.matches("example.com/carts"));
+}
+
+TEST(ResourceNames, OfADefinitionCountOnlyInItsGroup) {
+    const Object definition = parsed(
+        any_cart, "",
+        "'spec':{'group':'example.com','names':{'plural':'people','singular':'person','kind':'Human'}}");
+    const auto is_meant = [&](const char* typed) {
+        ResourceName name(typed);
+        name.add_definition(definition);
+        return name.matches("example.com/people");
+    };
+    for (const char* typed : {"person", "human", "person.example", "person.v1beta1.example.com"})
+        EXPECT_TRUE(is_meant(typed)) << typed;
+    for (const char* typed :
+         {"cart", "person.other", "person.v1.other", "person.x1.example.com", "person.vx.example.com"})
+        EXPECT_FALSE(is_meant(typed)) << typed;
+    EXPECT_FALSE(ResourceName("specs").matches("services/specs"));
+}
+
+TEST(ResourceNames, HaveEnglishPlurals) {
+    const std::map<std::string, std::string> plurals{{"Class", "Classes"},    {"Status", "Statuses"},
+                                                     {"Box", "Boxes"},        {"Patch", "Patches"},
+                                                     {"Mesh", "Meshes"},      {"Policy", "Policies"},
+                                                     {"Gateway", "Gateways"}, {"Endpoints", "Endpoints"},
+                                                     {"Pod", "Pods"},         {"y", "ys"}};
+    for (const auto& [singular, plural] : plurals)
+        EXPECT_EQ(plural_of(singular), plural);
 }
 
 }  // namespace

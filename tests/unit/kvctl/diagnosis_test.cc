@@ -5,6 +5,7 @@
 
 #include "base/latencies.h"
 #include "kvctl/monitor/top_screen.h"
+#include "kvctl/offsite/findings.h"
 #include "kvctl/undo/moments.h"
 
 namespace kvbus::kvctl {
@@ -41,6 +42,33 @@ class Doctor : public testing::Test {
 
 TEST_F(Doctor, FindsNothingInAHealthyCluster) {
     EXPECT_EQ(found(), "");
+}
+
+TEST_F(Doctor, WarnsOfACopyThatFailsLagsOrHasNoUploader) {
+    const auto found_with = [&](std::uint64_t uploader, Moment age, bool is_failing) {
+        node(2).offsite_copies = {{"s3://b", uploader, {}, age, true, is_failing}};
+        return found();
+    };
+    EXPECT_EQ(found_with(1, 5min, false), "");
+    EXPECT_EQ(found_with(1, 301s, false),
+              "offsite: the off-site copy s3://b has all writes up to 301 s ago\n");
+    EXPECT_THAT(found_with(1, 1s, true), testing::EndsWith("ago, and its store fails\n"));
+    EXPECT_THAT(found_with(0, 1s, false), testing::EndsWith("ago, and no uploader runs\n"));
+}
+
+TEST_F(Doctor, TakesTheAgeOfACopyFromTheBestInformedMember) {
+    const auto copy = [](Moment age, bool is_known) {
+        return wire::OffsiteCopy{.url = "s3://b", .age = age, .is_age_known = is_known};
+    };
+    const std::array best_first{copy(2s, true), copy(3s, true), copy(4s, false), copy(1s, false)};
+    for (std::size_t one = 0; one < best_first.size(); ++one) {
+        for (std::size_t other = 0; other < best_first.size(); ++other) {
+            node(1).offsite_copies = {best_first[one]};
+            node(2).offsite_copies = {best_first[other]};
+            EXPECT_EQ(offsite::copies_in(survey_).at(0).age, best_first[std::min(one, other)].age);
+        }
+    }
+    EXPECT_THAT(offsite::retention_text({&node(1), 1}), testing::EndsWith("until you delete its objects\n"));
 }
 
 TEST_F(Doctor, NamesTheShortResourceAndWhoCausesAnOverload) {

@@ -1,79 +1,19 @@
-// What undo makes of Kubernetes' keys and objects.
+// How kvctl reads and merges Kubernetes' keys and objects.
 #include <map>
 
 #include <gmock/gmock.h>
 
-#include "base/random.h"
 #include "kvctl/kubernetes/layout.h"
 #include "kvctl/kubernetes/merge.h"
-#include "kvctl/kubernetes/object_rules.h"
-#include "kvctl/kubernetes/plan_invariants.h"
 #include "kvctl/text_forms.h"
 #include "kvctl/values/decoder.h"
 #include "kvctl/values/difference.h"
+#include "unit/kvctl/kubernetes_objects.h"
 
 namespace kvbus::kvctl::kubernetes {
 namespace {
 
 using ::testing::ElementsAre;
-
-std::string json_object(const std::string& kind, const std::string& metadata, const std::string& rest = "",
-                        const std::string& version = "example.com/v1") {
-    return R"({"apiVersion":")" + version + R"(","kind":")" + kind + R"(","metadata":{)" + metadata + "}" +
-           (rest.empty() ? "" : ",") + rest + "}";
-}
-
-std::string cart(int generation, const std::string& spec, int observed) {
-    return json_object("Cart", R"("uid":"c","generation":)" + std::to_string(generation),
-                       R"("spec":{)" + spec + R"(},"status":{"seen":)" + std::to_string(observed) + "}");
-}
-
-// The length must be below 128.
-std::string field(int number, const std::string& bytes) {
-    return std::string{static_cast<char>(number << 3 | 2), static_cast<char>(bytes.size())} + bytes;
-}
-std::string number_field(int number, int value) {
-    return {static_cast<char>(number << 3), static_cast<char>(value)};
-}
-std::string protobuf_object(const std::string& kind, int generation, const std::string& rest,
-                            const std::string& metadata = "") {
-    return std::string(values::protobuf_magic) + field(1, field(1, "apps/v1") + field(2, kind)) +
-           field(2, field(1, field(5, "u") + number_field(7, generation) + metadata) + rest) + field(3, "") +
-           field(4, "");
-}
-std::string deployment(int generation, int replicas, const std::string& image, const std::string& status) {
-    return protobuf_object("Deployment", generation,
-                           field(2, number_field(1, replicas) + field(3, image)) + field(3, status));
-}
-
-std::optional<KeyValue> record(const std::string& key, const std::string& value) {
-    if (value.empty()) return std::nullopt;
-    return KeyValue{
-        .key = "/r/" + key, .value = value, .create_revision = Revision{std::hash<std::string>{}(value)}};
-}
-Candidate candidate(const std::string& key, const std::string& present, const std::string& wanted) {
-    return {{record(key, present), record(key, wanted)}};
-}
-RevertPlan planned(std::vector<Candidate> candidates, bool undoes_deletion = false) {
-    RevertPlan plan;
-    for (Candidate& candidate : candidates)
-        candidate.undoes_deletion = undoes_deletion;
-    add_objects(plan, std::move(candidates), {.root = "/r/"});
-    return plan;
-}
-
-// Returns the new value, or why there is none.
-std::string undone(const std::string& present, const std::string& mistake, const std::string& wanted,
-                   const std::string& key = "deployments/shop/web") {
-    Candidate only = candidate(key, present, wanted);
-    only.mistake.emplace(record(key, mistake));
-    const RevertPlan plan = planned({only});
-    if (!plan.objects.empty()) return plan.objects[0].target ? plan.objects[0].target->value : "deleted";
-    return plan.omitted.empty() ? "unchanged" : omission_text(plan.omitted.begin()->first, 1);
-}
-std::string omitted(Omission reason) {
-    return omission_text(reason, 1);
-}
 
 TEST(KubernetesLayout, FindsTheNamespaceOfAKey) {
     for (const std::string resource : {"pods", "services/specs", "example.com/carts"}) {
@@ -123,19 +63,6 @@ TEST(KubernetesObject, IsStoredAgainWithoutLoss) {
         EXPECT_EQ(encode(parse_object(value).value()), value);
 }
 
-TEST(KubernetesObject, AnyBytesAreRefusedOrEncodedStably) {
-    Random random{1};
-    for (int trial = 0; trial < 20'000; ++trial) {
-        std::string value = trial % 2 == 0 ? deployment(2, 3, "image", "status") : cart(2, R"("size":1)", 2);
-        value[random.below(value.size())] = static_cast<char>(random.next());
-        const std::optional<Object> object = parse_object(value);
-        if (!object) continue;
-        const std::string encoded = encode(*object);
-        EXPECT_EQ(encode(parse_object(encoded).value()), encoded);
-        (void)undone(value, deployment(2, 3, "image", "status"), deployment(1, 1, "old", "old"));
-    }
-}
-
 TEST(KubernetesObject, NamesAManagerOnlyForANewerTime) {
     const auto managed_by = [](const std::string& name, const std::string& time) {
         return parse_object(json_object("Cart", R"("uid":"c","managedFields":[{"manager":")" + name +
@@ -148,172 +75,198 @@ TEST(KubernetesObject, NamesAManagerOnlyForANewerTime) {
     EXPECT_EQ(manager_of_change(first, first), "");
 }
 
-TEST(UndoOfAnObject, KeepsTheStatusAndRaisesTheGeneration) {
-    EXPECT_EQ(undone(deployment(2, 1, "bad", "new"), deployment(2, 1, "bad", "old"),
-                     deployment(1, 1, "good", "old")),
-              deployment(3, 1, "good", "new"));
-    const Object result =
-        parse_object(undone(cart(2, R"("size":1)", 2), cart(2, R"("size":1)", 1), cart(1, R"("size":10)", 1)))
-            .value();
-    EXPECT_THAT(
-        (std::array{number_at(result.root, {"metadata", "generation"}),
-                    number_at(result.root, {"spec", "size"}), number_at(result.root, {"status", "seen"})}),
-        ElementsAre(3, 10, 2));
-    EXPECT_EQ(
-        undone(deployment(1, 1, "a", "new"), deployment(1, 1, "a", "new"), deployment(1, 1, "a", "old")),
-        "unchanged");
+TEST(KubernetesLayout, KnowsWhichResourcesUsersDoNotWrite) {
+    EXPECT_THAT(bookkeeping_folders(""),
+                ElementsAre("leases/", "leasecandidates/", "events/", "masterleases/", "peerserverleases/",
+                            "ranges/", "ipaddresses/", "storageversions/"));
+    EXPECT_THAT(controller_folders(""),
+                ElementsAre("pods/", "minions/", "csinodes/", "replicasets/", "endpointslices/",
+                            "services/endpoints/", "controllerrevisions/", "resourceslices/",
+                            "volumeattachments/", "csistoragecapacities/"));
 }
 
-TEST(UndoOfAnObject, ConflictsOnlyWithALaterChangeOfTheSameField) {
-    const std::string wanted = deployment(1, 1, "good", "s"), mistake = deployment(2, 1, "bad", "s");
-    EXPECT_EQ(undone(deployment(3, 5, "bad", "s"), mistake, wanted), deployment(4, 5, "good", "s"));
-    EXPECT_EQ(undone(deployment(3, 1, "third", "s"), mistake, wanted), omitted(Omission::conflict));
-    EXPECT_EQ(undone("", mistake, wanted), omitted(Omission::conflict));
+TEST(KubernetesLayout, FindsTheNextDeletionOnlyAfterTheRevision) {
+    const std::vector<WatchEvent> versions{{.is_put = false, .kv = {.mod_revision = Revision{10}}},
+                                           {.is_put = true, .kv = {.mod_revision = Revision{20}}},
+                                           {.is_put = false, .kv = {.mod_revision = Revision{30}}}};
+    for (const auto& [after, next] : std::map<std::uint64_t, std::uint64_t>{{9, 10}, {10, 30}, {30, 0}})
+        EXPECT_EQ(next_deletion(versions, Revision{after}).value, next);
 }
 
-// A quadratic merge takes minutes, which the test's timeout would end.
-TEST(UndoOfAnObject, MergesAWideMap) {
-    const auto table = [](int first, int second) {
-        std::string rows = R"("a":)" + std::to_string(first) + R"(,"b":)" + std::to_string(second);
-        for (int row = 0; row < 200'000; ++row)
-            rows += ",\"k" + std::to_string(row) + "\":0";
-        return parse_object(cart(1, rows, 1)).value();
+TEST(KubernetesObject, IsDerivedOrManagedByItsKindAndItsMarks) {
+    const auto role_of = [](const std::string& type, const std::string& metadata) {
+        const Object object = parsed(type, metadata);
+        return std::string(object.is_derived() ? "derived" : "") + (object.is_managed() ? "+managed" : "");
     };
-    const Object merged = without_change(table(7, 8), table(7, 2), table(1, 2)).value();
-    EXPECT_TRUE(declare_the_same(merged, table(1, 8)));
-}
-
-TEST(UndoOfAnObject, GivesADaemonSetANewTemplateGeneration) {
-    const auto daemon_set = [](int generation, const std::string& image) {
-        return protobuf_object("DaemonSet", generation, field(2, field(2, image)),
-                               field(12, field(1, "deprecated.daemonset.template.generation") +
-                                             field(2, std::to_string(generation))));
-    };
-    EXPECT_EQ(undone(daemon_set(2, "bad"), daemon_set(2, "bad"), daemon_set(1, "good")),
-              daemon_set(3, "good"));
-}
-
-TEST(UndoOfAnObject, DoesNotGuess) {
-    const auto state = [](const std::string& present, const std::string& wanted,
-                          const std::string& key = "widgets/shop/a") {
-        return undone(present, present, wanted, key);
-    };
-    const std::string sealed = "k8s:enc:aescbc:v1:key:", unsafe = omitted(Omission::unsafe);
-    EXPECT_EQ(state(sealed + "new", sealed + "old"), unsafe);
-    EXPECT_EQ(state(sealed + "new", sealed + "old", "secrets/shop/a"), sealed + "old");
-    EXPECT_EQ(state(protobuf_object("Widget", 2, field(2, "b") + field(3, "y")),
-                    protobuf_object("Widget", 1, field(2, "a") + field(3, "x"))),
-              unsafe);
-    EXPECT_EQ(state(json_object("Cart", R"("uid":"new")", R"("spec":2)"),
-                    json_object("Cart", R"("uid":"old")", R"("spec":1)")),
-              unsafe);
-    EXPECT_EQ(state(json_object("Cart", R"("uid":"c","finalizers":["f"])"), ""), unsafe);
-    EXPECT_EQ(state(json_object("Cart", R"("uid":"c")"), ""), "deleted");
-    EXPECT_EQ(state(sealed + "new", sealed + "old", "leases/shop/a"), omitted(Omission::bookkeeping));
-}
-
-TEST(UndoOfAnObject, LeavesSpecsAndCleanUpsOfBuiltInKindsToKubernetes) {
-    const auto object = [](const char* version, const char* kind, int size) {
-        return json_object(kind, R"("uid":"u")", R"("spec":{"size":)" + std::to_string(size) + "}", version);
-    };
-    for (const auto& [version, kind] : {std::pair("v1", "Pod"),
-                                        {"v1", "PersistentVolumeClaim"},
-                                        {"v1", "PersistentVolume"},
-                                        {"v1", "Node"},
-                                        {"v1", "Namespace"},
-                                        {"batch/v1", "Job"},
-                                        {"storage.k8s.io/v1", "VolumeAttachment"}}) {
-        const std::string present = object(version, kind, 2), namesake = object("example.com/v1", kind, 2);
-        EXPECT_EQ(undone(present, present, object(version, kind, 1)), omitted(Omission::unsafe)) << kind;
-        EXPECT_THAT(undone(namesake, namesake, object("example.com/v1", kind, 1)),
-                    ::testing::HasSubstr(R"("size":1)"))
-            << kind;
+    const std::map<std::string, std::string> marks{
+        {"'name':'kube-root-ca.crt'", "v1 ConfigMap"},
+        {"'labels':{'kube-aggregator.kubernetes.io/automanaged':'true'}",
+         "apiregistration.k8s.io/v1 APIService"},
+        {"'labels':{'endpoints.kubernetes.io/managed-by':'controller'}", "v1 Endpoints"},
+        {"'annotations':{'endpoints.kubernetes.io/last-change-trigger-time':'now'}", "v1 Endpoints"}};
+    for (const auto& [mark, marked_type] : marks)
+        for (const auto& [other_mark, type] : marks)
+            EXPECT_EQ(role_of(type, mark), type == marked_type ? "derived+managed" : "") << type << mark;
+    for (const char* type : {"v1 Pod", "apps/v1 ReplicaSet", "apps/v1 ControllerRevision", "batch/v1 Job",
+                             "discovery.k8s.io/v1 EndpointSlice"}) {
+        EXPECT_EQ(role_of(type, controlling_owner), "derived+managed") << type;
+        EXPECT_EQ(role_of(type, plain_owner), "") << type;
     }
-    for (const auto& [version, kind] : {std::pair("v1", "Namespace"),
-                                        {"v1", "Pod"},
-                                        {"v1", "Node"},
-                                        {"apiextensions.k8s.io/v1", "CustomResourceDefinition"}}) {
-        const std::string created = object(version, kind, 1);
-        EXPECT_EQ(undone(created, created, ""), omitted(Omission::unsafe)) << kind;
+    EXPECT_EQ(role_of("apps/v1 Deployment", controlling_owner), "+managed");
+    EXPECT_EQ(role_of("v1 ServiceAccount", "'name':'default'"), "derived");
+    EXPECT_EQ(role_of("v1 ServiceAccount", "'name':'builder'"), "");
+    for (const int is_controller : {0, 1})
+        EXPECT_EQ(
+            parse_object(protobuf_object("ReplicaSet", 1, "", field(13, number_field(6, is_controller))))
+                ->is_derived(),
+            is_controller == 1);
+}
+
+TEST(KubernetesObject, OnlyATokenBelongsToItsServiceAccount) {
+    const std::string metadata =
+        plain_owner + ",'annotations':{'kubernetes.io/service-account.uid':'account'}";
+    EXPECT_THAT(parsed("v1 Secret", metadata).owner_uids(), ElementsAre("o", "account"));
+    EXPECT_THAT(parsed("v1 ConfigMap", metadata).owner_uids(), ElementsAre("o"));
+    EXPECT_THAT(parsed("v1 Secret", plain_owner).owner_uids(), ElementsAre("o"));
+}
+
+TEST(KubernetesObject, IsToldFromAManifestThatSomebodyHasStored) {
+    const std::string cbor(values::cbor_magic),
+        too_deep = "'spec':" + std::string(999, '[') + std::string(999, ']');
+    for (const std::string& value :
+         {stored(any_cart), stored(any_cart, "'creationTimestamp':'2026'", too_deep),
+          deployment(1, 1, "", ""), encrypted_value, cbor + "apiVersion",
+          std::string("apiVersion: v1\nkind: Pod\nmetadata:\n  uid: u\n")})
+        EXPECT_TRUE(is_stored_object(value)) << value;
+    for (const std::string& value :
+         {json_object("Cart", R"("creationTimestamp":"2026")"), json_object("Cart", "", R"("uid":"u")"),
+          json_object("", R"("uid":"u")"), stored(any_cart, "", too_deep), cbor + "other",
+          std::string(R"({"kind":"Cart","metadata":{"uid":"u"}})"),
+          std::string(R"({"apiVersion":"v1","uid":"u","creationTimestamp":"2026"})"),
+          "[" + stored(any_cart, "'creationTimestamp':'2026'") + "]",
+          std::string("apiVersion: v1\nkind: Pod\nmetadata: {}\n"),
+          std::string("apiVersion: v1\nmetadata:\n  uid: u\n"),
+          std::string("a: b\nkind: Pod\nmetadata:\n  uid: u\n")})
+        EXPECT_FALSE(is_stored_object(value)) << value;
+}
+
+TEST(KubernetesObject, IsNotParsedIfEncodingItWouldChangeIt) {
+    const std::string magic(values::protobuf_magic), type = field(1, "v1") + field(2, "Widget");
+    ASSERT_TRUE(parse_object(magic + field(1, type) + field(2, field(2, "a") + field(3, "b"))));
+    for (const std::string& rest :
+         {field(1, type) + field(2, field(3, "b") + field(2, "a")), field(1, type) + field(3, ""),
+          field(2, type) + field(2, ""), field(1, field(1, "v1")) + field(2, ""),
+          field(1, type) + field(2, number_field(1, 5))})
+        EXPECT_FALSE(parse_object(magic + rest)) << printable(rest);
+}
+
+TEST(KubernetesObject, TerminatesOnlyWithATimeInItsMetadata) {
+    EXPECT_TRUE(is_terminating(stored(any_cart, terminating_mark)));
+    EXPECT_TRUE(is_terminating(protobuf_object("Deployment", 1, "", field(9, number_field(1, 5)))));
+    EXPECT_FALSE(is_terminating(stored(any_cart, "'deletionTimestamp':null")));
+    EXPECT_FALSE(is_terminating(stored(any_cart, "", terminating_mark)));
+}
+
+TEST(KubernetesObject, ADefinitionHasOneVersionOrAList) {
+    const Object definition =
+        parsed(any_cart, "", "'spec':{'version':'v1','versions':[{'name':'v2'},{'name':'v3'}]}");
+    EXPECT_TRUE(has_version(definition, "v1"));
+    EXPECT_TRUE(has_version(definition, "v3"));
+    EXPECT_FALSE(has_version(definition, "v4"));
+}
+
+TEST(KubernetesObject, NamesTheKeyThatEncryptsIt) {
+    const std::string message = field(1, "data") + field(2, "id");
+    EXPECT_EQ(encryption_key_of("k8s:enc:aescbc:v1:key1:a:b"), "aescbc:v1:key1");
+    EXPECT_EQ(encryption_key_of("k8s:enc:kms:v1:vault:" + message), "kms:v1:vault");
+    EXPECT_EQ(encryption_key_of("k8s:enc:kms:v2:vault:" + message), "kms:v2:vault:id");
+    EXPECT_EQ(encryption_key_of("k8s:enc:kms:v2:vault:\xff"), "kms:v2:vault");
+    EXPECT_EQ(encryption_key_of("k8s:enc:aescbc:v1"), "aescbc");
+    EXPECT_EQ(encryption_key_of(stored(any_cart)), "");
+}
+
+TEST(KubernetesMerge, TakesBackOnlyTheMembersThatTheMistakeHasChanged) {
+    struct Case {
+        const char *present, *mistake, *wanted, *result;  // No result: a conflict.
+    };
+    const auto with_spec = [](const std::string& spec) {
+        return parsed(any_cart, "", "'spec':{" + spec + "}");
+    };
+    for (const auto& [present, mistake, wanted, result] : {
+             Case{"'a':2,'b':5", "'a':2", "", "'b':5"},
+             Case{"'b':5", "", "'a':1", "'a':1,'b':5"},
+             Case{"'a':2", "'a':2,'b':5", "'a':1,'b':5", "'a':1"},
+             Case{"'a':1,'b':2", "'a':2,'b':2", "'a':1,'b':1", "'a':1,'b':1"},
+             Case{"'m':{'a':2,'b':5}", "'m':{'a':2}", "", "'m':{'b':5}"},
+             Case{"'m':{'a':3}", "'m':{'a':2}", "'m':{'a':1}", nullptr},
+             Case{"", "'m':{'a':2}", "'m':{'a':1}", nullptr},
+             Case{"'m':{'b':5}", "'m':2", "'m':{'a':1}", nullptr},
+             Case{"'l':[2,5]", "'l':[2]", "'l':[1]", nullptr},
+         }) {
+        const std::optional<Object> merged =
+            without_change(with_spec(present), with_spec(mistake), with_spec(wanted));
+        ASSERT_EQ(merged.has_value(), result != nullptr) << present;
+        EXPECT_TRUE(!merged || declare_the_same(*merged, with_spec(result))) << present;
     }
+    EXPECT_TRUE(
+        declare_the_same(with_spec("'a':[{'x':1,'y':2}],'b':2"), with_spec("'b':2,'a':[{'y':2,'x':1}]")));
+    EXPECT_FALSE(declare_the_same(with_spec("'l':[1,2]"), with_spec("'l':[2,1]")));
 }
 
-TEST(UndoOfADeletion, WritesOwnersFirstAndGoesOnAfterAnInterruption) {
-    const auto owned = [](const std::string& kind, const std::string& uid, const std::string& owner,
-                          const std::string& version) {
-        return json_object(
-            kind,
-            R"("uid":")" + uid + R"(","ownerReferences":[{"controller":true,"uid":")" + owner + R"("}])", "",
-            version);
+TEST(KubernetesMerge, LeavesTheAnnotationsOfControllersAndOfALaterApply) {
+    const auto after_undo = [](const std::string& name, const char* present) {
+        const auto annotated = [&](const char* value) {
+            return parsed(any_cart, "'annotations':{'" + name + "':'" + value + "'}");
+        };
+        const std::optional<Object> merged =
+            without_change(annotated(present), annotated("2"), annotated("1"));
+        return merged ? text_at(merged->root, {"metadata", "annotations", name}) : "conflict";
     };
-    const std::string top = json_object("Cart", R"("uid":"top")"),
-                      set = owned("ReplicaSet", "set", "top", "apps/v1"),
-                      pod = owned("Pod", "pod", "set", "v1"),
-                      space = json_object("Namespace", R"("uid":"n")", "", "v1");
-    const auto keys_with = [&](const std::string& present_top, bool undoes_deletion) {
-        std::vector<std::string> keys;
-        for (const Change& change :
-             planned({candidate("a/shop/pod", "", pod), candidate("b/shop/set", "", set),
-                      candidate("c/shop/top", present_top, top), candidate("namespaces/shop", "", space)},
-                     undoes_deletion)
-                 .objects)
-            keys.push_back(key_of(change));
-        return keys;
-    };
-    EXPECT_THAT(keys_with("", true),
-                ElementsAre("/r/namespaces/shop", "/r/c/shop/top", "/r/b/shop/set", "/r/a/shop/pod"));
-    EXPECT_THAT(keys_with(json_object("Cart", R"("uid":"top")", R"("status":1)"), true),
-                ElementsAre("/r/namespaces/shop", "/r/b/shop/set", "/r/a/shop/pod"));
-    EXPECT_THAT(keys_with(top, false), ElementsAre("/r/namespaces/shop"));
-    EXPECT_THAT(planned({candidate("a/shop/pod", "", pod), candidate("b/shop/set", set, set)}, true).objects,
-                ::testing::IsEmpty());
+    for (const char* name :
+         {"deployment.kubernetes.io/revision", "pv.kubernetes.io/bind-completed",
+          "volume.kubernetes.io/selected-node", "volume.beta.kubernetes.io/storage-provisioner",
+          "autoscaling.alpha.kubernetes.io/conditions", "autoscaling.alpha.kubernetes.io/current-metrics",
+          "deprecated.daemonset.template.generation"})
+        EXPECT_EQ(after_undo(name, "2"), "2") << name;
+    const std::string applied = "kubectl.kubernetes.io/last-applied-configuration";
+    EXPECT_EQ(after_undo(applied, "2"), "1");
+    EXPECT_EQ(after_undo(applied, "3"), "3");
+    EXPECT_EQ(after_undo("owner", "2"), "1");
+    EXPECT_EQ(after_undo("owner", "3"), "conflict");
 }
 
-TEST(UndoOfAnObject, ToleratesAWriteOfTheStatusAfterThePlan) {
-    const Change change{record("k", deployment(2, 1, "bad", "old")),
-                        record("k", deployment(3, 1, "good", "old"))};
-    EXPECT_EQ(replanned(change, record("k", deployment(2, 1, "bad", "new"))).value().target->value,
-              deployment(3, 1, "good", "new"));
-    EXPECT_FALSE(replanned(change, record("k", deployment(3, 1, "third", "new"))));
-    EXPECT_FALSE(replanned(change, std::nullopt));
+TEST(KubernetesMerge, RaisesAGenerationOnlyForANewSpec) {
+    const auto generation_after = [](const Object& present, const Object& wanted) {
+        return text_at(without_change(present, present, wanted).value().root, {"metadata", "generation"});
+    };
+    const Object fourth = parsed(any_cart, "'generation':4", "'spec':2"),
+                 ninth = parsed(any_cart, "'generation':9");
+    EXPECT_EQ(generation_after(fourth, parsed(any_cart, "", "'spec':1")), "5");
+    EXPECT_EQ(generation_after(fourth, parsed(any_cart, "'labels':{'a':'b'}", "'spec':2")), "4");
+    EXPECT_EQ(generation_after(parsed(any_cart, "", "'spec':2"), parsed(any_cart, "", "'spec':1")), "");
+    EXPECT_EQ(number_at(recreated(fourth, nullptr).root, {"metadata", "generation"}), 5);
+    EXPECT_EQ(number_at(recreated(fourth, &ninth).root, {"metadata", "generation"}), 10);
+    EXPECT_EQ(number_at(recreated(ninth, &fourth).root, {"metadata", "generation"}), 10);
 }
 
-TEST(UndoOfAnObject, DeletesAfterThePlanOnlyTheSameObjectWithTheSameManifest) {
-    const Change deletion{record("k", cart(1, R"("size":1)", 0)), std::nullopt};
-    const auto still_deletes = [&](const std::string& present) {
-        const std::optional<Change> change = replanned(deletion, record("k", present));
-        return change && change->current && !change->target;
+TEST(KubernetesMerge, GivesTheFieldsBackToTheirManagersUnlessSomebodyHasWrittenSince) {
+    const auto version = [](const std::string& name, const std::string& spec) {
+        return parsed(any_cart,
+                      "'managedFields':[{'manager':'" + name + "'},{'manager':'" + name +
+                          " status','subresource':'status'}]",
+                      "'spec':{" + spec + "}");
     };
-    EXPECT_TRUE(still_deletes(cart(1, R"("size":1)", 1)));
-    EXPECT_FALSE(still_deletes(cart(2, R"("size":2)", 1)));
-    EXPECT_FALSE(
-        still_deletes(json_object("Cart", R"("uid":"other","generation":1)", R"("spec":{"size":1})")));
-    EXPECT_FALSE(still_deletes("k8s:enc:aescbc:v1:key:sealed"));
-}
-
-TEST(UndoOfADeletion, GivesBackOneOfSeveralOwnersButTakesNoAdoptedObject) {
-    const auto owned_by = [](const std::string& owners) {
-        return json_object("Cart", R"("uid":"c","ownerReferences":[)" + owners + "]");
+    const auto managers_after = [&](const std::string& present) {
+        const Object merged =
+            without_change(version("present", present), version("mistake", "'a':2"), version("old", "'a':1"))
+                .value();
+        std::vector<std::string> names;
+        for (const Node& entry : items_at(merged.root, {"metadata", "managedFields"}))
+            names.push_back(entry.string_at("manager"));
+        return names;
     };
-    const std::string wanted = owned_by(R"({"uid":"a"},{"uid":"b"})");
-    EXPECT_EQ(planned({candidate("carts/shop/c", owned_by(R"({"uid":"b"})"), wanted)}, true)
-                  .objects.at(0)
-                  .target->value,
-              wanted + "\n");
-    EXPECT_THAT(planned({candidate("carts/shop/c", owned_by(R"({"uid":"x"})"), wanted)}, true).objects,
-                ::testing::IsEmpty());
-}
-
-TEST(PlanInvariantsDeathTest, StopAPlanThatWouldHarmACluster) {
-    const auto plan_of = [](std::initializer_list<const char*> keys) {
-        RevertPlan plan{.root = "/r/"};
-        for (const char* key : keys)
-            plan.objects.push_back({std::nullopt, record(key, cart(1, "", 1))});
-        return plan;
-    };
-    assert_invariants(plan_of({"namespaces/shop", "carts/shop/a"}));
-    EXPECT_DEATH(assert_invariants(plan_of({"carts/shop/a", "namespaces/shop"})), "namespaces/shop");
-    EXPECT_DEATH(assert_invariants(plan_of({"carts/shop/a", "carts/shop/a"})), "carts/shop/a");
+    EXPECT_THAT(managers_after("'a':2"), ElementsAre("old", "present status"));
+    EXPECT_THAT(managers_after("'a':2,'b':5"), ElementsAre("present", "present status"));
 }
 
 TEST(Workloads, ShowTheirImagesWithoutSchemas) {

@@ -1,4 +1,5 @@
 #include <set>
+#include <sstream>
 
 #include <gmock/gmock.h>
 #include <sys/mman.h>
@@ -9,6 +10,7 @@
 #include "kvctl/offsite/upload/segment_builder.h"
 #include "kvctl/offsite/upload/uploader.h"
 #include "unit/kvctl/offsite_checks.h"
+#include "wire/archive.h"
 #include "wire/batch.h"
 
 namespace kvbus::kvctl::offsite {
@@ -23,6 +25,31 @@ using ::testing::Pair;
 TEST(OffsiteCopy, ByDefaultLagsByTenSecondsAndReachesBackAMonth) {
     EXPECT_EQ(UploadOptions{}.interval, std::chrono::seconds{10});
     EXPECT_EQ(UploadOptions{}.keep, std::chrono::days{30});
+}
+
+TEST(OffsiteCopy, GetsABaseEachDayOrFourWithinItsRetention) {
+    using std::chrono::hours;
+    EXPECT_EQ(UploadOptions{}.base_interval(), hours{24});
+    EXPECT_EQ(UploadOptions{}.check_interval(), hours{1});
+    EXPECT_EQ(UploadOptions{.keep = hours{0}}.base_interval(), hours{24});
+    EXPECT_EQ(UploadOptions{.keep = hours{8}}.base_interval(), hours{2});
+}
+
+TEST(OffsiteCopy, AnUploadersIdShowsItsKeysInAnyOrder) {
+    const age::Recipient one = recipient_of(age::new_identity()), other = recipient_of(age::new_identity());
+    const std::uint64_t id = new_uploader_id(std::array{one, other}),
+                        again = new_uploader_id(std::array{other, one});
+    EXPECT_EQ(id >> 32, again >> 32);
+    EXPECT_NE(id, again);
+    EXPECT_NE(id >> 32, new_uploader_id(std::array{other}) >> 32);
+}
+
+TEST(OffsiteCopy, IsShownWithoutOptionsAndWithAnAbsolutePath) {
+    EXPECT_EQ(shown_url("s3://b/x/?profile=p"), "s3://b/x");
+    EXPECT_EQ(shown_url("file:///a/../b?/"), "file:///b?");
+    EXPECT_THAT(shown_url("b"), ::testing::MatchesRegex("file:///(.*/)?b"));
+    for (const char* wrong : {"", "gs://b", "file://host/a"})
+        EXPECT_FALSE(open_store(wrong, {})) << wrong;
 }
 
 TEST(AgeFiles, EachRecipientReadsEveryLengthAndNobodyElse) {
@@ -117,6 +144,9 @@ TEST(S3Replies, AListCountsOnlyWhenItIsWhole) {
     for (std::size_t size = 0; size < list_reply.size(); ++size)
         EXPECT_FALSE(parse_list_page(list_reply.substr(0, size)));
     EXPECT_FALSE(parse_list_page("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"));
+    EXPECT_FALSE(parse_list_page("<ListBucketResult><Contents><Key>a</Key></Contents></ListBucketResult>"));
+    EXPECT_EQ(element_text("<a>&lt;&gt;&quot;&apos;&#x110000;&x65;x#65;</a>", "a"),
+              "<>\"'&#x110000;&x65;x#65;");
 }
 
 TEST(S3Replies, ErrorsNameTheCauseAndWhetherItMayPass) {
@@ -127,10 +157,19 @@ TEST(S3Replies, ErrorsNameTheCauseAndWhetherItMayPass) {
     EXPECT_THAT(error(400, "AuthorizationHeaderMalformed").message, HasSubstr("AWS_REGION=eu-west-1"));
     EXPECT_EQ(error(404, "NoSuchKey").code, Code::name_not_found);
     EXPECT_EQ(error(404, "").code, Code::invalid_argument);  // It is no proof that an object is gone.
-    EXPECT_EQ(error(403, "").code, Code::permission_denied);
-    for (const long status : {307, 408, 429, 500, 503})
+    for (const long status : {401, 403})
+        EXPECT_EQ(error(status, "").code, Code::permission_denied);
+    for (const long status : {307, 408, 409, 429, 500, 503})
         EXPECT_EQ(error(status, "").code, Code::unavailable);
-    EXPECT_EQ(error(400, "RequestTimeout").code, Code::unavailable);
+    for (const char* name : {"RequestTimeout", "IDPCommunicationError", "IncompleteBody", "BadDigest"})
+        EXPECT_EQ(error(400, name).code, Code::unavailable) << name;
+    EXPECT_EQ(error(400, "ExpiredToken").code,
+              Code::permission_denied);  // Then the credentials are read again.
+    EXPECT_EQ(error(403, "InvalidObjectState").code, Code::io);
+    HttpReply redirect{.status = 301, .body = "<Code>PermanentRedirect</Code><Message>moved</Message>"};
+    EXPECT_THAT(error_of(redirect).message, EndsWith("HTTP 301, PermanentRedirect: moved"));
+    redirect.headers["x-amz-bucket-region"] = "far";
+    EXPECT_THAT(error_of(redirect).message, EndsWith("AWS_REGION=far"));
 }
 
 constexpr std::string_view profile_file =
@@ -212,6 +251,27 @@ TEST(OffsiteSegments, DateAWriteByWhenItWasMade) {
     }
 }
 
+TEST(OffsiteSegments, HaveTimesThatNeverFallAndAHashOnlyWhereItIsKnown) {
+    wire::BatchBuilder batch;
+    batch.add(machine::without_session(machine::Put{"key", "value"}));
+    const raft::Entry write{.type = raft::EntryType::commands,
+                            .data = Blob::copy_of(batch.finish(Moment{7}))};
+    SegmentBuilder builder(ClusterId{1}, {Index{1}, 1});
+    builder.add({.epoch = 1, .state_hash = 5, .entries = {write}}, Moment{100});
+    builder.add({.epoch = 1, .is_complete = true, .state_hash = 6, .entries = {write, write}}, Moment{90});
+    std::istringstream bytes(builder.take().second);
+    EXPECT_TRUE(builder.empty());
+    wire::SegmentReader reader(bytes, {ClusterId{1}, Index{2}}, decompress);
+    for (const std::uint64_t hash : {0, 0, 6}) {
+        const wire::ArchivedEntry entry = reader.next()->value();
+        EXPECT_EQ(entry.state_hash, hash);
+        EXPECT_EQ(entry.written, Moment{100});
+    }
+    // The size of a segment counts only what is compressed.
+    builder.add({.epoch = 1, .entries = std::vector(wire::archive_batch_bytes / 10, write)}, Moment{100});
+    EXPECT_GT(builder.bytes(), 0U);
+}
+
 Segment segment_of(std::uint64_t after, std::uint64_t last, std::uint64_t previous_epoch,
                    std::uint64_t epoch) {
     return {{Index{after}, previous_epoch}, {Index{last}, epoch}, Moment{5}, 6, true};
@@ -229,6 +289,8 @@ TEST(OffsiteNames, AChainFollowsOneHistoryThroughOverlaps) {
     EXPECT_LT(name_of(segments[1]), name_bound(Index{12}));
     EXPECT_TRUE(parse_segment(name_of(segments[3])).value_or(Segment{}).continues({Index{20}, 1}));
     EXPECT_FALSE(parse_segment(name_of(segments[3]) + ".new"));
+    EXPECT_FALSE(parse_segment(name_of(segment_of(5, 5, 1, 1))));
+    EXPECT_FALSE(segments[3].continues({Index{30}, 2}));
 }
 
 TEST(OffsiteNames, NeverChangeSinceBucketsKeepThem) {
@@ -254,6 +316,9 @@ TEST(OffsiteNames, ABaseCountsOnlyWithAllOfItsParts) {
     EXPECT_EQ(newest_base(bases, Moment{1}), &bases[0]);
     EXPECT_EQ(newest_base(bases, Moment{0}), nullptr);
     EXPECT_EQ(bases[1].bytes, 30U);
+    add(5, {1, 2, 3, 4});
+    EXPECT_EQ(bases.back().parts, 3U) << "nothing follows the last part";
+    EXPECT_FALSE(add_base_part(bases, name_of(bases[0], 1, true) + ".new", 10));
 }
 
 // It keeps only the names of its objects.
@@ -264,6 +329,7 @@ struct NameStore final : Store {
     }
     Result<std::string> get(const std::string& /*name*/) override { return std::string(); }
     Result<void> remove(const std::string& name) override {
+        if (name == locked) return Error{Code::permission_denied, "locked"};
         names.erase(name);
         return {};
     }
@@ -275,6 +341,7 @@ struct NameStore final : Store {
     }
 
     std::set<std::string> names;
+    std::string locked;
 };
 
 // Anybody with access to the store can write a plain object.
@@ -311,6 +378,28 @@ TEST(OffsiteRetention, KeepsTheLogOfEveryBaseThatStays) {
     EXPECT_THAT(ends_of_kept_segments({10, 20, 30}, Moment{20}), ElementsAre(30, 40));
     EXPECT_THAT(ends_of_kept_segments({5, 30, 19}, Moment{20}), ElementsAre(20, 30, 40));
     EXPECT_THAT(ends_of_kept_segments({5, 30, 19, 35}, Moment{40}), ElementsAre(40));
+}
+
+TEST(OffsiteRetention, StopsAtTheFirstObjectThatCannotBeDeleted) {
+    const auto base_at = [](std::uint64_t index) {
+        return base_folder + name_of({{Index{index}, 1}, Moment(index)}, 1, true);
+    };
+    const auto segment_to = [](std::uint64_t last) {
+        return log_folder + name_of(segment_of(last - 10, last, 1, 1));
+    };
+    const std::vector<std::string> expired{base_at(10), base_at(20), segment_to(20), segment_to(30)};
+    for (auto locked = expired.begin();; ++locked) {
+        const auto store = std::make_shared<NameStore>();
+        std::set<std::string> kept{base_at(30), std::string(base_folder) + "0-notes",
+                                   std::string(log_folder) + "0-notes"};
+        store->names = kept;
+        store->names.insert(expired.begin(), expired.end());
+        store->locked = locked == expired.end() ? "" : *locked;
+        EXPECT_EQ(Repository(store, "").expire(Moment{30}).ok(), locked == expired.end());
+        kept.insert(locked, expired.end());
+        EXPECT_EQ(store->names, kept);
+        if (locked == expired.end()) break;
+    }
 }
 
 TEST(OffsiteParsers, SurviveMutatedInput) {
