@@ -122,6 +122,32 @@ TEST(HistoryCopy, RepairsDamageAndSpreadsNone) {
     }
 }
 
+TEST(HistoryCopy, JoinsOnlyConsecutivePiecesOfOneExcerpt) {
+    Member holder(1), joiner(1);
+    write_and_record(holder, 20);
+    catch_up(joiner, 20, 1);
+    const wire::MissingHistory missing = joiner.store->exchange.missing(joiner.store->recorded_end).at(0);
+    const auto piece_at = [&](std::uint64_t offset) {
+        const wire::HistoryRequest request{1, missing, offset, 1};
+        return node::StorePiece{request, holder.store->exchange.read(request), {}};
+    };
+    const auto is_taken = [&](const node::StorePiece& piece) {
+        return joiner.store->exchange.store(piece, joiner.store->eraser.erasures(), joiner.store->bounds,
+                                            joiner.clock) == node::PieceOutcome::needs_more;
+    };
+    std::vector wrong{piece_at(2), piece_at(1), piece_at(1), piece_at(1)};
+    ++wrong[1].piece.first.value;
+    ++wrong[2].piece.end.value;
+    ++wrong[3].piece.excerpt_bytes;
+    for (const node::StorePiece& piece : wrong) {
+        ASSERT_TRUE(is_taken(piece_at(0)));
+        EXPECT_FALSE(is_taken(piece));
+        EXPECT_FALSE(is_taken(piece_at(1))) << "the copy was given up";
+    }
+    EXPECT_TRUE(is_taken(piece_at(0)) && is_taken(piece_at(1)));
+    EXPECT_EQ(piece_at(piece_at(0).piece.excerpt_bytes + 1).piece.bytes, "");
+}
+
 TEST(HistoryCopy, KeepsTheBoundsAndAwaitsTheHoldersErasure) {
     Member holder(1), joiner(1);
     holder.store->bounds.bytes_max = 60'000;

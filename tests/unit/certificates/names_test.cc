@@ -38,6 +38,14 @@ TEST(CertificateNames, APlainNameCoversNoOther) {
         EXPECT_FALSE(covers("DNS:example.test", host)) << host;
 }
 
+TEST(CertificateNames, AnIrregularNameMatchesOnlyItself) {
+    EXPECT_TRUE(covers("DNS:example.test", "example.test."));
+    EXPECT_TRUE(covers("DNS:a!.example.test", "a!.example.test"));
+    EXPECT_FALSE(covers("DNS:*.example.test", "a!.example.test"));
+    EXPECT_FALSE(covers("DNS:*.example.test", "test"));
+    EXPECT_FALSE(covers("DNS:.", "."));
+}
+
 TEST(CertificateNames, AnAddressMatchesOnlyAnAddress) {
     EXPECT_TRUE(covers("IP:192.0.2.1", "192.0.2.1"));
     EXPECT_TRUE(covers("IP:192.0.2.1", "::ffff:192.0.2.1"));

@@ -330,6 +330,7 @@ TEST(ResourceNames, AreThoseOfKubectl) {
         {"Deployment", "deployments"},
         {"deployments.apps", "deployments"},
         {"deployments.v1.apps", "deployments"},
+        {"service", "services/specs"},
         {"svc", "services/specs"},
         {"services", "services/specs"},
         {"ingresses.networking.k8s.io", "ingress"},
@@ -369,6 +370,7 @@ TEST(ResourceNames, OfADefinitionCountOnlyInItsGroup) {
     for (const char* typed :
          {"cart", "person.other", "person.v1.other", "person.x1.example.com", "person.vx.example.com"})
         EXPECT_FALSE(is_meant(typed)) << typed;
+    EXPECT_TRUE(ResourceName("people").matches("example.com/people"));
     EXPECT_FALSE(ResourceName("specs").matches("services/specs"));
 }
 

@@ -125,6 +125,7 @@ TEST(AwsProfiles, NestOnlyIndentedSettingsAndLoseOnlyPairsOfQuotes) {
     EXPECT_EQ(*parse_profile(
                   "['p']\ns3=\n a=1\n sts=\n b=2\nc='3\"\n d='4'\t#\ne=\"\nother=\n[p]\n f=6\ng=[7]", "p"),
               expected);
+    EXPECT_EQ(parse_profile("[p]\nsecret=abca", "p")->at("secret"), "abca");
     EXPECT_FALSE(parse_profile("[p", "p"));
 }
 

@@ -92,6 +92,7 @@ TEST_F(Grouping, ACommandEndsAfterAPauseOrAQuarterOfAnHour) {
     EXPECT_EQ(sizes({first, second.after(2500ms)}), "2");
     EXPECT_EQ(sizes({first, second.after(2501ms)}), "1 1");
     std::vector<Step> endless;
+    endless.reserve(500);
     for (int number = 0; number < 500; ++number)
         endless.push_back(created("secrets/shop/" + std::to_string(number)).after(2s));
     EXPECT_EQ(sizes(endless), "451 49");
@@ -196,6 +197,8 @@ TEST_F(Grouping, ARecordThatIsDeletedByHandIsAnOrdinarySecret) {
     EXPECT_EQ(sizes({deleted("secrets/ops/a"), record_deletion}), "2");
     EXPECT_EQ(sizes({deleted("secrets/shop/a"), record_deletion.after(1s)}), "1 1");
     EXPECT_EQ(sizes({created("jobs/ops/a").by("helm"), upgrade}), "1 1");
+    EXPECT_EQ(sizes({deleted("secrets/ops/a"), created("secrets/ops/a").by("operator"), record_deletion}),
+              "1 1 1");
     EXPECT_EQ(actions_of({record_deletion}).at(0).release, "");
 }
 
@@ -203,6 +206,7 @@ TEST_F(Grouping, OnlyTheMiddleOfAnOperationOfHelmMayLackItsStart) {
     const auto lacks_start = [](const std::vector<Step>& steps) {
         return actions_of(steps).at(0).may_lack_start;
     };
+    EXPECT_TRUE(lacks_start({first_deletion, shop_deletion.of_helm().after(4s)}));
     EXPECT_TRUE(lacks_start({settlement}));
     EXPECT_TRUE(lacks_start({first_deletion.of_helm(), shop_deletion.after(4s)}));
     for (const Step& whole : {uninstall, helm_record(Type::created, Record::encrypted), first.by("helm"),
@@ -235,6 +239,8 @@ TEST_F(Grouping, KubectlGoesOnAfterTheContentsOfADeletedNamespace) {
 TEST_F(Grouping, AManagedDeletionProlongsOnlyAnOpenCommand) {
     const Step managed = deleted("carts/shop/c").with(&ObjectChange::is_managed, true).after(400ms);
     EXPECT_EQ(sizes({first_deletion, managed, second_deletion.after(2500ms)}), "3");
+    EXPECT_EQ(sizes({shop_deletion.with(&ObjectChange::is_managed, true)}), "1");
+    EXPECT_EQ(sizes({changed("carts/shop/c").with(&ObjectChange::is_managed, true)}), "1");
     EXPECT_EQ(sizes({first_deletion, first, managed}), "1 1");
     EXPECT_EQ(sizes({first_deletion, managed, created("carts/shop/c"), second_deletion.by("helm")}), "2 1 1");
     EXPECT_EQ(sizes({first_deletion, managed,

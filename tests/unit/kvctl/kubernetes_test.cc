@@ -235,6 +235,20 @@ TEST(KubernetesMerge, LeavesTheAnnotationsOfControllersAndOfALaterApply) {
     EXPECT_EQ(after_undo("owner", "3"), "conflict");
 }
 
+TEST(KubernetesMerge, ANewSpecLeavesTheNumberOfARollout) {
+    const Object present =
+        parsed(any_cart, "'annotations':{'deployment.kubernetes.io/revision':'7'}", "'spec':2");
+    const Object merged = without_change(present, present, parsed(any_cart, "", "'spec':1")).value();
+    EXPECT_EQ(text_at(merged.root, {"metadata", "annotations", "deployment.kubernetes.io/revision"}), "7");
+}
+
+TEST(KubernetesObject, HasItsMapsInTheOrderOfTheirKeys) {
+    const std::string a = field(11, field(1, "a") + field(2, "")),
+                      b = field(11, field(1, "b") + field(2, ""));
+    EXPECT_EQ(encode(parse_object(protobuf_object("Widget", 1, "", b + a)).value()),
+              protobuf_object("Widget", 1, "", a + b));
+}
+
 TEST(KubernetesMerge, RaisesAGenerationOnlyForANewSpec) {
     const auto generation_after = [](const Object& present, const Object& wanted) {
         return text_at(without_change(present, present, wanted).value().root, {"metadata", "generation"});

@@ -41,6 +41,7 @@ TEST(ObjectChanges, WhatOnlyControllersDoIsNone) {
     EXPECT_EQ(type_between(first, "", "pods/shop/a"), "deleted");
     EXPECT_EQ(type_between(first, "", "leases/shop/a"), "none");
     EXPECT_EQ(type_between(first, stored(any_cart, controlling_owner, "'spec':2")), "none");
+    EXPECT_EQ(type_between(first, stored(any_cart, "", "'spec':1,'status':1")), "none");
     const std::string account = stored("v1 ServiceAccount", "'name':'default'");
     EXPECT_EQ(type_between("", account), "none");
     EXPECT_EQ(type_between(account, stored("v1 ServiceAccount", "'name':'default'", "'secrets':[]")),
@@ -53,6 +54,8 @@ TEST(ObjectChanges, WhatOnlyControllersDoIsNone) {
         EXPECT_EQ(type_between(own, ""), "deleted") << program;
     }
     const std::string revived = "'managedFields':[{'manager':'kubelet','time':'2026-03-10T12:00:10Z'}]";
+    EXPECT_EQ(type_between(first, stored(any_cart, revived)), "none");
+    EXPECT_EQ(type_between(encrypted_value, stored(any_cart, revived)), "changed") << "the writer is unknown";
     EXPECT_EQ(type_between(stored(any_cart, terminating_mark), stored(any_cart, revived)), "changed");
 }
 

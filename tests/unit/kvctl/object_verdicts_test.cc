@@ -141,6 +141,29 @@ TEST_F(ObjectVerdicts, AnUpdateEndsATerminationButNotThatOfANamespace) {
          {version(1, terminating_mark, "v1 Namespace"), version(1, "", "v1 Namespace"), "unsafe"}});
 }
 
+TEST_F(ObjectVerdicts, AnUpdateOfAnObjectThatWasTerminatingAlreadyIsMerged) {
+    expect_verdicts({{version(3, terminating_mark), version(1, terminating_mark), "conflict",
+                      version(2, terminating_mark)}});
+}
+
+TEST_F(ObjectVerdicts, ADefinitionKeepsItsStoredVersions) {
+    const auto with_versions = [](const std::string& type, const std::string& names) {
+        return stored(type, "", "'spec':{'versions':[" + names + "]},'status':{'storedVersions':['v2']}");
+    };
+    const std::string definition = "apiextensions.k8s.io/v1 CustomResourceDefinition", v1 = "{'name':'v1'}",
+                      v2 = "{'name':'v2'}";
+    expect_verdicts({{with_versions(definition, v1 + "," + v2), with_versions(definition, v1), "unsafe"},
+                     {with_versions(definition, v1 + "," + v2), with_versions(definition, v2), "u "},
+                     {with_versions(any_cart, v1 + "," + v2), with_versions(any_cart, v1), "u "}});
+}
+
+TEST_F(ObjectVerdicts, ApplyIfEitherSideIsAnObject) {
+    EXPECT_TRUE(is_object(candidate(key, "text", good).change));
+    EXPECT_TRUE(is_object(candidate(key, good, "text").change));
+    EXPECT_FALSE(is_object(candidate(key, "", "text").change));
+    EXPECT_FALSE(is_object(candidate(key, "text", "").change));
+}
+
 TEST_F(ObjectVerdicts, AnUpdateNeedsOneFormatAndASpecThatMayChange) {
     const std::string newer_version = version(2, "", "example.com/v2 Cart"), labelled = "'labels':{'a':'b'}";
     const auto as_json = [](const std::string& value) {

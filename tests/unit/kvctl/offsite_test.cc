@@ -145,6 +145,7 @@ TEST(S3Replies, AListCountsOnlyWhenItIsWhole) {
         EXPECT_FALSE(parse_list_page(list_reply.substr(0, size)));
     EXPECT_FALSE(parse_list_page("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"));
     EXPECT_FALSE(parse_list_page("<ListBucketResult><Contents><Key>a</Key></Contents></ListBucketResult>"));
+    EXPECT_TRUE(parse_list_page("<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>"));
     EXPECT_EQ(element_text("<a>&lt;&gt;&quot;&apos;&#x110000;&x65;x#65;</a>", "a"),
               "<>\"'&#x110000;&x65;x#65;");
 }

@@ -16,12 +16,12 @@ TEST(RevertPlan, LeavesOutEphemeralKeysUnlessTheyAreIncluded) {
     const auto none = std::nullopt;
     using enum Omission;
     const std::vector<std::pair<Change, std::optional<Omission>>> cases{
-        {{plain, plain}, none},          {{plain, none}, none},      {{none, plain}, none},
-        {{plain, leased}, none},         {{timed, plain}, none},     {{none, timed}, none},
-        {{leased, none}, live},          {{leased, leased}, live},   {{leased, plain}, live},
-        {{timed, none}, live},           {{timed, timed_out}, live}, {{none, leased}, released},
-        {{recreated, leased}, released}, {{none, ended}, expired},   {{none, timed_out}, expired},
-        {{plain, timed_out}, expired}};
+        {{plain, plain}, none},       {{plain, none}, none},           {{none, plain}, none},
+        {{plain, leased}, none},      {{timed, plain}, none},          {{none, timed}, none},
+        {{leased, none}, live},       {{leased, leased}, live},        {{leased, plain}, live},
+        {{timed, leased}, live},      {{timed, none}, live},           {{timed, timed_out}, live},
+        {{none, leased}, released},   {{recreated, leased}, released}, {{none, ended}, expired},
+        {{none, timed_out}, expired}, {{plain, timed_out}, expired}};
     for (int row = 0; const auto& each : cases) {
         SCOPED_TRACE(row++);
         const auto omission_with = [&](Inclusions included) {

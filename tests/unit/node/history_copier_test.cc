@@ -22,8 +22,10 @@ class StoreWithGap final : public HistoryStore {
             [](FindMissing) -> HistoryAnswer {
                 return {std::vector{wire::MissingHistory{.first = Revision{2}, .end = Revision{9}}}};
             },
-            [](const wire::HistoryRequest& request) -> HistoryAnswer {
-                return {wire::HistoryPiece{request.id, Revision{2}, Revision{9}, {}, {}, 1, "x"}};
+            [&](const wire::HistoryRequest& request) -> HistoryAnswer {
+                wire::HistoryPiece piece = offered;
+                piece.id += request.id;
+                return {piece};
             },
             [&](const StorePiece& piece) -> HistoryAnswer {
                 pieces.push_back(piece);
@@ -42,6 +44,8 @@ class StoreWithGap final : public HistoryStore {
     [[nodiscard]] std::uint64_t bytes() const override { return 0; }
     void leave_free(std::uint64_t /*bytes*/, bool /*is_urgent*/) override {}
 
+    wire::HistoryPiece offered{0,  Revision{2}, Revision{9}, {},
+                               {}, 1,           "x"};  // Its id is added to the request's.
     std::vector<StorePiece> pieces;
     bool is_stalled = false;
 
@@ -69,6 +73,23 @@ class CopiedHistory : public ::testing::Test {
 TEST_F(CopiedHistory, LeavesOutWhatThisMemberDoesNotRecord) {
     ASSERT_FALSE(joiner.pieces.empty());
     EXPECT_THAT(joiner.pieces.front().unrecorded_prefixes, ::testing::ElementsAre("secrets/"));
+}
+
+TEST_F(CopiedHistory, StoresOnlyAPieceThatItHasAskedFor) {
+    const auto stores = [&](std::uint64_t id_offset, std::uint64_t first, std::uint64_t end,
+                            const char* bytes) {
+        holder.offered = {id_offset, Revision{first}, Revision{end}, {}, {}, 1, bytes};
+        joiner.pieces.clear();
+        cluster.restart(3);
+        cluster.advance(std::chrono::seconds{3});
+        return !joiner.pieces.empty();
+    };
+    EXPECT_TRUE(stores(0, 3, 8, "x"));
+    EXPECT_FALSE(stores(1000, 2, 9, "x"));
+    EXPECT_FALSE(stores(0, 1, 9, "x"));
+    EXPECT_FALSE(stores(0, 2, 10, "x"));
+    EXPECT_FALSE(stores(0, 5, 5, "x"));
+    EXPECT_FALSE(stores(0, 2, 9, ""));
 }
 
 TEST_F(CopiedHistory, GoesOnAfterALostPiece) {

@@ -108,5 +108,21 @@ TEST_F(Offsite, TheAgeGrowsFromTheBestReport) {
     EXPECT_EQ(status(1).offsite_copies.at(0).uploader, 0U);
 }
 
+TEST_F(Offsite, AMemberKnowsOnlyAFewCopies) {
+    const auto report = [&](std::size_t number, bool forgets = false) {
+        return ask<wire::NodeStatus>(
+            1,
+            wire::OffsiteReport{{.url = "s3://" + std::to_string(number), .uploader = 1}, 1000ms, forgets});
+    };
+    for (std::size_t number = 0; number < wire::offsite_copies_max; ++number)
+        ASSERT_TRUE(report(number));
+    const Result<wire::NodeStatus> refused = report(wire::offsite_copies_max);
+    ASSERT_FALSE(refused);
+    EXPECT_EQ(refused.error().code, Code::too_large);
+    EXPECT_TRUE(report(0));
+    EXPECT_TRUE(report(0, true));
+    EXPECT_TRUE(report(wire::offsite_copies_max));
+}
+
 }  // namespace
 }  // namespace kvbus::node::testing
