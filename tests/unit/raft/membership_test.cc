@@ -32,7 +32,9 @@ TEST(MembershipEntry, ReadsAsWhatWasWritten) {
 TEST(MembershipEntry, WhatCannotBeIsNone) {
     for (const Membership& wrong :
          {Membership{{two, one}}, Membership{{one, one}}, Membership{{NodeId{}}},
-          Membership{{one}, {}, {one}}, Membership{{one}, {two}, {two}}, Membership{{}, {one}}})
+          Membership{{one}, {}, {one}}, Membership{{one}, {two}, {two}}, Membership{{}, {one}},
+          Membership{{one}, {two, one}}, Membership{{one}, {}, {two, two}},
+          Membership{{one, two, three}, {}, {}, {}, {three, three}}})
         EXPECT_FALSE(decode_membership(encode(wrong).view()));
 }
 

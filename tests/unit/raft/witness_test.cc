@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "raft/membership.h"
+#include "raft/validate.h"
 #include "support.h"
 
 namespace kvbus::raft::test {
@@ -181,6 +182,15 @@ TEST_F(BesideWitness, ASilentMemberHasFailedAfterFourHeartbeats) {
     EXPECT_THAT(pass_heartbeats(1, {three}).at(0).holders, ElementsAre(one));
 }
 
+TEST_F(BesideWitness, TheLeadershipIsNeverHandedToTheWitness) {
+    lead();
+    EXPECT_THAT(pass_heartbeats(1, {two, three}), IsEmpty());
+    const Result<void> refused = node.hand_over(three);
+    ASSERT_FALSE(refused);
+    EXPECT_EQ(refused.error().code, Code::invalid_argument);
+    EXPECT_TRUE(node.hand_over(two));
+}
+
 TEST_F(BesideWitness, ALargeEntryOnTheLinkExcusesSilenceUpToALongTimeout) {
     lead();
     ASSERT_TRUE(node.propose(std::string(490'000, 'v')).ok());
@@ -307,6 +317,16 @@ TEST(WitnessInMembership, IsEncodedOnlyWhereThereIsOne) {
     EXPECT_EQ(decode_membership(encode(membership).view()), membership);
     membership.witnesses = {four};
     EXPECT_EQ(decode_membership(encode(membership).view()), std::nullopt);
+}
+
+TEST(WitnessRecords, AreOfTheSendersTermWithASerialAndAPossibleFloor) {
+    const auto is_valid = [](const WitnessRecord& record) {
+        return is_well_formed({Term{2}, WitnessRequest{record}});
+    };
+    EXPECT_TRUE(is_valid({Term{2}, 1, at(2, 5)}));
+    EXPECT_FALSE(is_valid({Term{1}, 1, at(1, 5)}));
+    EXPECT_FALSE(is_valid({Term{2}, 0, at(2, 5)}));
+    EXPECT_FALSE(is_valid({Term{2}, 1, at(3, 5)}));
 }
 
 }  // namespace
