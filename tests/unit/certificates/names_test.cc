@@ -34,6 +34,7 @@ TEST(CertificateNames, OnlyTheWholeFirstLabelCanBeAWildcard) {
 
 TEST(CertificateNames, APlainNameCoversNoOther) {
     EXPECT_TRUE(covers("DNS:other.test,DNS:example.test", "example.test"));
+    EXPECT_FALSE(covers("DNS:a.example.test", "b.example.test"));
     for (const char* host : {"a.example.test", "anexample.test", "example.tes", "test", ""})
         EXPECT_FALSE(covers("DNS:example.test", host)) << host;
 }
