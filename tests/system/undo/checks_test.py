@@ -3,7 +3,7 @@ from undo.actions_test import TERMINATING, ActionsCase
 from undo.objects_test import DEFINITION, definition, owned_by, stored
 
 LEASE = "leases/kube-system/kube-controller-manager"
-SEALED = "k8s:enc:aescbc:v1:key1:data"
+ENCRYPTED = "k8s:enc:aescbc:v1:key1:data"
 
 
 def volume(uid, **spec):
@@ -43,22 +43,22 @@ class ChecksCase(ActionsCase):
 
 class Encryption(ChecksCase):
     def test_a_key_is_proven_only_by_a_present_object_of_the_same_resource(self):
-        old, other_key = {"secrets/shop/a": SEALED}, {"secrets/ops/a": "k8s:enc:aescbc:v1:key2:data"}
+        old, other_key = {"secrets/shop/a": ENCRYPTED}, {"secrets/ops/a": "k8s:enc:aescbc:v1:key2:data"}
         self.check("it is encrypted with aescbc:v1:key1",
-                   appears=[(old, {}), (old | {"configmaps/shop/a": SEALED}, {"configmaps/shop/a": SEALED})],
-                   is_absent=[(old | other_key, other_key, "--trust-keys"), (old | other_key | {"secrets/zoo/a": SEALED}, other_key | {"secrets/zoo/a": SEALED})])
+                   appears=[(old, {}), (old | {"configmaps/shop/a": ENCRYPTED}, {"configmaps/shop/a": ENCRYPTED})],
+                   is_absent=[(old | other_key, other_key, "--trust-keys"), (old | other_key | {"secrets/zoo/a": ENCRYPTED}, other_key | {"secrets/zoo/a": ENCRYPTED})])
 
     def test_a_plain_object_needs_one_plain_neighbour_or_no_encrypted_one(self):
-        plain, mixed = {"secrets/shop/a": stored("Secret", "a")}, {"secrets/ops/a": SEALED, "secrets/ops/b": stored("Secret", "b")}
+        plain, mixed = {"secrets/shop/a": stored("Secret", "a")}, {"secrets/ops/a": ENCRYPTED, "secrets/ops/b": stored("Secret", "b")}
         self.check("it is not encrypted", is_absent=[(plain, {}), (plain | mixed, mixed)])
 
 
 class Versions(ChecksCase):
     def test_the_definition_counts_as_it_will_be(self):
-        cart, sealed = {"example.com/carts/shop/a": stored("Cart", "a", "example.com/v1")}, {DEFINITION: SEALED}
+        cart, encrypted = {"example.com/carts/shop/a": stored("Cart", "a", "example.com/v1")}, {DEFINITION: ENCRYPTED}
         self.check("it is stored as", appears=[(definition("v2") | cart, {})],
-                   is_absent=[(definition("v1") | cart, {}), (definition("v1") | cart, definition("v1")), (cart, {}), (sealed | cart, sealed),
-                              (definition("v2") | {"example.com/carts/shop/a": SEALED}, definition("v2"), "--trust-keys")])
+                   is_absent=[(definition("v1") | cart, {}), (definition("v1") | cart, definition("v1")), (cart, {}), (encrypted | cart, encrypted),
+                              (definition("v2") | {"example.com/carts/shop/a": ENCRYPTED}, definition("v2"), "--trust-keys")])
 
 
 class Volumes(ChecksCase):
@@ -73,10 +73,10 @@ class Volumes(ChecksCase):
         def claim(**metadata):
             return {"persistentvolumeclaims/shop/a": stored("PersistentVolumeClaim", "a", metadata=metadata, spec={"volumeName": "disk"})}
 
-        unbound, sealed = {"persistentvolumes/disk": volume("disk")}, {"persistentvolumes/disk": SEALED}
+        unbound, encrypted = {"persistentvolumes/disk": volume("disk")}, {"persistentvolumes/disk": ENCRYPTED}
         deleting = {"persistentvolumes/disk": volume("disk", claimRef={"uid": "a"}, persistentVolumeReclaimPolicy="Delete")}
         self.check('the volume "', appears=[(claim(), {}), (claim() | deleting, deleting)],
-                   is_absent=[(claim() | unbound, {}), (claim() | unbound, unbound), (claim() | sealed, sealed), (claim() | deleting, claim(**TERMINATING) | deleting),
+                   is_absent=[(claim() | unbound, {}), (claim() | unbound, unbound), (claim() | encrypted, encrypted), (claim() | deleting, claim(**TERMINATING) | deleting),
                               ({"persistentvolumeclaims/shop/a": stored("PersistentVolumeClaim", "a")}, {})])
 
     def test_a_disk_may_stay_shared_but_not_go_to_a_second_volume(self):
@@ -100,9 +100,9 @@ class Allocations(ChecksCase):
             self.assertEqual([("uid" in self.value(key), "held" in self.value(key)) for key in holders("old")], [(True, is_kept)] * 2)
 
     def test_an_undecoded_holder_is_named(self):
-        service, sealed = {"services/specs/shop/a": stored("Service", "a")}, {"services/specs/shop/b": SEALED}
-        self.check("some objects of services/specs cannot be decoded", appears=[(service | sealed, sealed, "--trust-keys"), (sealed, {}, "--trust-keys")],
-                   is_absent=[(service, {}), (sealed | {"secrets/shop/a": stored("Secret", "a")}, sealed)])
+        service, encrypted = {"services/specs/shop/a": stored("Service", "a")}, {"services/specs/shop/b": ENCRYPTED}
+        self.check("some objects of services/specs cannot be decoded", appears=[(service | encrypted, encrypted, "--trust-keys"), (encrypted, {}, "--trust-keys")],
+                   is_absent=[(service, {}), (encrypted | {"secrets/shop/a": stored("Secret", "a")}, encrypted)])
 
 
 class Namespaces(ChecksCase):
@@ -110,9 +110,9 @@ class Namespaces(ChecksCase):
         def secret(value):
             return {"secrets/other/a": stored("Secret", "a", data=value)}
 
-        space, sealed = {"namespaces/other": stored("Namespace", "other")}, {"namespaces/other": SEALED}
+        space, encrypted = {"namespaces/other": stored("Namespace", "other")}, {"namespaces/other": ENCRYPTED}
         self.check("is deleted or terminating", appears=[(secret(1), {})],
-                   is_absent=[(secret(1), secret(2)), (secret(1) | space, {}), (secret(1) | sealed, sealed), ({"clusterroles/a": stored("ClusterRole", "a")}, {})])
+                   is_absent=[(secret(1), secret(2)), (secret(1) | space, {}), (secret(1) | encrypted, encrypted), ({"clusterroles/a": stored("ClusterRole", "a")}, {})])
 
     def test_a_running_controller_manager_matters_only_for_objects_that_come_back(self):
         def lease(holder):
@@ -130,25 +130,24 @@ class Namespaces(ChecksCase):
 
 class Owners(ChecksCase):
     def test_one_owner_that_may_exist_is_enough(self):
-        one, owner, sealed = {"carts/shop/a": dependent("a", "gone", "owner")}, {"carts/shop/owner": stored("Cart", "owner")}, {"boxes/shop/owner": SEALED}
+        one, owner, encrypted = {"carts/shop/a": dependent("a", "gone", "owner")}, {"carts/shop/owner": stored("Cart", "owner")}, {"boxes/shop/owner": ENCRYPTED}
         namesake, changed = {"carts/shop/owner": stored("Cart", "other")}, {"carts/shop/a": dependent("a", "gone", "owner", labels={"a": "b"})}
         self.check("its owner, the Cart",
                    appears=[(one, {}), (one | namesake, namesake), (one, {"carts/shop/a": dependent("a")}), (one, {"carts/shop/a": dependent("a", "gone", "owner", **TERMINATING)})],
-                   is_absent=[(one | owner, owner), (one | owner, {}), (one | sealed, sealed), (one | sealed, {}, "--trust-keys"), (one, changed), (one, {}, "--raw")])
+                   is_absent=[(one | owner, owner), (one | owner, {}), (one | encrypted, encrypted), (one | encrypted, {}, "--trust-keys"), (one, changed), (one, {}, "--raw")])
 
     def test_the_dependents_of_an_ownerless_object_are_ownerless_unless_it_exists(self):
         chain = {"carts/shop/a": dependent("a", "gone"), "boxes/shop/b": dependent("b", "a")}
         self.check('its owner, the Cart "a"', appears=[(chain, {})], is_absent=[(chain, {"carts/shop/a": dependent("a")})])
 
     def test_an_adoption_counts_through_any_chain_of_owners(self):
-        def adopted(key, *flags):
+        adopted, deleted = "adopted the older", "Deletes 1 Cart."
+        for key, flags, expected in (("carts/shop/new", "", adopted), ("tenants/new", "", adopted), ("carts/other/new", "", deleted), ("carts/shop/new", "--raw", deleted)):
             self.preview({"carts/shop/old": dependent("old")}, {"carts/shop/old": dependent("old"), key: stored("Cart", "new")})
             created = self.revision()
             self.store({"boxes/shop/between": dependent("between", "new")})
             self.store({"carts/shop/old": dependent("old", "between")})
-            return "adopted the older" in self.sh(f"kvctl revert /registry/{key} --rev {created - 1} --dry-run {' '.join(flags)} 2>&1 || true")
-
-        self.assertEqual([adopted("carts/shop/new"), adopted("tenants/new"), adopted("carts/other/new"), adopted("carts/shop/new", "--raw")], [True, True, False, False])
+            self.assertIn(expected, self.sh(f"kvctl revert /registry/{key} --rev {created - 1} --dry-run {flags} 2>&1 || true"), (key, flags))
 
     def test_a_dependent_that_is_newer_or_is_deleted_too_is_no_adoption(self):
         self.create_namespace({})
@@ -203,7 +202,7 @@ class Dependents(ActionsCase):
         self.says(f"kvctl revert --action {scaled} --dry-run", 0, "Restores 1 PersistentVolumeClaim. Changes 1 StatefulSet.")
 
     def test_the_start_of_an_encrypted_namespaces_deletion_is_not_guessed(self):
-        self.store({"namespaces/shop": SEALED, "namespaces/other": SEALED})
+        self.store({"namespaces/shop": ENCRYPTED, "namespaces/other": ENCRYPTED})
         intact = self.revision()
         self.delete("namespaces/shop")
         self.says("kvctl revert --namespace shop --dry-run", 3, "the start of its deletion is unknown")
