@@ -9,6 +9,18 @@
 namespace kvbus::node::testing {
 namespace {
 
+// A new deque allocates even when it is empty, which would take most of the time of an idle cluster.
+template <class Item>
+std::vector<Item> take_all(std::deque<Item>& queue) {
+    if (queue.empty()) return {};
+    std::vector<Item> all(std::make_move_iterator(queue.begin()), std::make_move_iterator(queue.end()));
+    queue.clear();
+    return all;
+}
+
+}  // namespace
+namespace {
+
 // Up to `through`, which the log holds.
 void drop(FakeDisk::Log& log, Index through) {
     if (through <= log.start.index) return;
@@ -68,7 +80,7 @@ void FakeDisk::finish_snapshots(Instant now, Node& node) {
         !writes.empty() && !publications.empty() &&
         publications.back().first.meta.last.index > durable.start.index + durable.entries.size();
     if (lacks_entries) return;
-    for (auto& [manifest, drop_through] : std::exchange(publications, {})) {
+    for (auto& [manifest, drop_through] : take_all(publications)) {
         for (Log* side : {&log, &durable}) {
             drop(*side, drop_through);
             side->snapshot = manifest;
@@ -84,11 +96,11 @@ void FakeDisk::finish_snapshots(Instant now, Node& node) {
         if (is_complete) purged = *number;
         node.purged(now, {*number, durable.start, is_complete});
     }
-    for (auto& manifest : std::exchange(loads, {})) {
+    for (auto& manifest : take_all(loads)) {
         loaded[manifest.meta.id] = manifest;
         node.loaded(now, manifest, machine_of(manifest));
     }
-    for (const auto& name : std::exchange(reads, {})) {
+    for (const auto& name : take_all(reads)) {
         const bool counts = durable.snapshot && durable.snapshot->meta.id == name.snapshot;
         const auto found = chunks.find(name);
         node.chunk_read(now, {name, counts && found != chunks.end() ? found->second : std::string{}});
@@ -136,6 +148,7 @@ void FakeTransport::send(NodeId to, std::string frame, Lane lane) {
 void FakeReplies::send(const Route& route, std::string body) {
     on_send();
     ++frames;
+    if (take_frame && take_frame(route, body)) return;
     for (wire::ReplyReader reader(body); !reader.done();) {
         auto reply = reader.next();
         ASSERT_TRUE(reply.ok()) << reply.error().message;
@@ -218,7 +231,7 @@ bool Cluster::move_once() {
         deliver(static_cast<int>(delayed_.front().second.to.value), delayed_.front().second.bytes);
     for (std::size_t i = 0; i < members_.size(); ++i) {
         auto& from = *members_[i];
-        for (auto& frame : std::exchange(from.transport.frames, {})) {
+        for (auto& frame : take_all(from.transport.frames)) {
             moved = true;
             const auto to = static_cast<int>(frame.to.value);
             const int sender = static_cast<int>(i) + 1;

@@ -122,6 +122,8 @@ class FakeReplies final : public Replies {
     std::set<std::string> closed;
     std::size_t frames = 0;
     std::function<void()> on_send = [] {};
+    // A frame for which this returns true is not decoded.
+    std::function<bool(const Route&, const std::string&)> take_frame;
 };
 
 class Cluster {
