@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "base/latencies.h"
+#include "base/queues/refusal.h"
 #include "kvctl/monitor/top_screen.h"
 #include "kvctl/offsite/findings.h"
 #include "kvctl/undo/moments.h"
@@ -90,6 +91,49 @@ TEST_F(Doctor, NamesTheShortResourceAndWhoCausesAnOverload) {
     EXPECT_THAT(found(), testing::HasSubstr("the processor of n2 is short"));
     node(1).memory_pressure = 3;
     EXPECT_THAT(found(), testing::HasSubstr("the memory of n1 is short"));
+}
+
+TEST_F(Doctor, BlamesMemoryThenTheProcessorThenTheDiskEachFromItsThreshold) {
+    node(1).queue_wait_us = 1'000'000;
+    EXPECT_EQ(found(), "");
+    ++node(1).queue_wait_us;
+    const std::tuple<std::uint64_t&, std::uint64_t, const char*> causes[] = {
+        {node(2).sync_us, 50'000, "the disk of n2 is short"},
+        {node(3).api_busy_permille, 750, "the processor of n3 is short"},
+        {node(2).memory_pressure, 3, "the memory of n2 is short"}};
+    for (const auto& [figure, threshold, text] : causes) {
+        figure = threshold - 1;
+        EXPECT_THAT(found(), testing::Not(testing::HasSubstr(text)));
+        figure = threshold;
+        EXPECT_THAT(found(), testing::HasSubstr(text));
+    }
+}
+
+TEST_F(Doctor, EachRefusalForABacklogNamesAResource) {
+    for (const Refusal reason : {Refusal::backlog, Refusal::overload, Refusal::late_write,
+                                 Refusal::request_memory, Refusal::node_memory}) {
+        node(2).refusals = {{std::string(text_of(reason).label), 9, 0}};
+        EXPECT_EQ(found(), "");
+        node(2).refusals.front().recent = 1;
+        EXPECT_THAT(found(), testing::HasSubstr("the network is short"));
+    }
+}
+
+TEST_F(Doctor, SaysWhenALevelIsHeldOrCanNoLongerBe) {
+    const auto found_at = [&](std::uint64_t held_level, std::uint64_t level) {
+        for (const std::size_t id : {1, 2, 3}) {
+            node(id).held_level = held_level;
+            node(id).level = level;
+            node(id).reads_level = 20;
+        }
+        return found();
+    };
+    EXPECT_THAT(found_at(18, 19), testing::HasSubstr("hold-level is 18, but the cluster is at level 19"));
+    EXPECT_THAT(found_at(19, 19), testing::HasSubstr("held at level 19, and its release supports 20"));
+    node(3).reads_level = 19;  // The upgrade is not complete.
+    EXPECT_THAT(found(), testing::Not(testing::HasSubstr("held-level")));
+    EXPECT_EQ(found_at(20, 20), "");
+    EXPECT_THAT(found_at(0, 19), testing::Not(testing::HasSubstr("held-level")));
 }
 
 TEST_F(Doctor, BlamesNoResourceForALimitOnOneKindOfCall) {

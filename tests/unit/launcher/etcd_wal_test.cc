@@ -12,11 +12,15 @@ namespace {
 
 using WalRecords = std::vector<std::pair<int, std::string>>;
 
-std::string number_field(int id, std::uint64_t value) {
-    std::string bytes(1, static_cast<char>(id * 8));
+std::string varint_of(std::uint64_t value) {
+    std::string bytes;
     for (; value >= 128; value >>= 7)
         bytes += static_cast<char>(value | 128);
     return bytes + static_cast<char>(value);
+}
+
+std::string number_field(int id, std::uint64_t value) {
+    return varint_of(static_cast<std::uint64_t>(id) * 8) + varint_of(value);
 }
 
 std::string bytes_field(int id, const std::string& value) {
@@ -179,6 +183,38 @@ TEST_F(EtcdToTakeOver, IsTheOnlyMemberByItsRaftSnapshotAndLog) {
     EXPECT_NE(refusal().find("was removed"), std::string::npos);
     raft_snapshot_.back() ^= 1;
     EXPECT_NE(refusal().find("is damaged"), std::string::npos);
+}
+
+TEST_F(EtcdToTakeOver, MayHaveLoggedReadsButNoChangeOfUsersLeasesOrMembers) {
+    add_entry(5, "");
+    for (const int read : {3, 1012, 1102, 1106, 1107, 1202}) {
+        add_entry(6, bytes_field(100, "header") + bytes_field(read, "request"));
+        EXPECT_EQ(refusal(), "") << read;
+    }
+    const WalRecords harmless = records_;
+    for (const int write : {5, 6, 7, 8, 9, 1000, 1100, 1103, 1104, 1200, 1203}) {
+        records_ = harmless;
+        add_entry(7, bytes_field(100, "header") + bytes_field(write, "request"));
+        EXPECT_NE(refusal().find("has writes"), std::string::npos) << write;
+    }
+    records_ = harmless;
+    change_members(7, 2, 8);  // an update of its URLs
+    EXPECT_NE(refusal().find("has writes"), std::string::npos);
+}
+
+TEST_F(EtcdToTakeOver, HasNoKeyOfApiV2) {
+    const WalRecords before = records_;
+    for (const char* method : {"PUT", "POST", "QGET"}) {
+        records_ = before;
+        add_entry(4, bytes_field(2, method) + bytes_field(3, "/1/key"));
+        add_entry(5, "");
+        EXPECT_EQ(refusal().find("API v2") != std::string::npos, *method == 'P') << method;
+    }
+    const std::string snapshot = bytes_field(1, R"({"Path":"/1/key"})") +
+                                 bytes_field(2, bytes_field(1, number_field(1, 8)) + number_field(2, 3));
+    raft_snapshot_ = number_field(1, storage::hardware_crc32c(0, snapshot.data(), snapshot.size())) +
+                     bytes_field(2, snapshot);
+    EXPECT_NE(refusal().find("API v2"), std::string::npos);
 }
 
 }  // namespace

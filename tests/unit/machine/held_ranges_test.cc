@@ -136,5 +136,33 @@ TEST_F(Holds, APageIsCutByItsBytesButHasOneRecord) {
     EXPECT_EQ(machine.range({"a", "z"}, {.bytes_max = 2500}).code, Code::too_large);
 }
 
+TEST(HoldScopes, OnlyEverNarrow) {
+    HeldRanges holds;
+    const auto covers = [&](KeySpan span, std::uint64_t at) {
+        return holds.copies_for("h", span, Revision{at}) != nullptr;
+    };
+    holds.hold("h", {{"b", "f"}, Revision{2}, Revision{9}}, Revision{4}, never);
+    holds.hold("h", {{"a", "z"}, Revision{1}, Revision{20}}, Revision{4}, never);
+    EXPECT_TRUE(covers({"b", "f"}, 4) && covers({"e", ""}, 9));
+    EXPECT_FALSE(covers({"b", "f"}, 3) || covers({"b", "f"}, 10) || covers({"a", "f"}, 5) ||
+                 covers({"f", ""}, 5));
+    holds.hold("h", {{"c", ""}, Revision{5}, Revision{6}}, Revision{4}, never);
+    EXPECT_TRUE(covers({"c", ""}, 5) && covers({"c", ""}, 6));
+    EXPECT_FALSE(covers({"c", ""}, 4) || covers({"c", ""}, 7) || covers({"b", ""}, 5) ||
+                 covers({"c", "d"}, 5));
+}
+
+TEST(HoldScopes, CopyOnlyRecordsThatWereCurrentWithinThem) {
+    const auto copies = [](std::string_view key, std::uint64_t written, std::uint64_t replaced) {
+        HeldRanges holds;
+        holds.hold("h", {{"b", "f"}, Revision{5}, Revision{7}}, {}, never);
+        if (holds.may_need(Revision{replaced}))
+            holds.on_release({.key = key, .mod_revision = Revision{written}}, Revision{replaced});
+        return holds.bytes() > 0;
+    };
+    EXPECT_TRUE(copies("b", 2, 6) && copies("e", 7, 8));
+    EXPECT_FALSE(copies("b", 2, 5) || copies("b", 8, 9) || copies("f", 2, 9) || copies("a", 2, 9));
+}
+
 }  // namespace
 }  // namespace kvbus::machine

@@ -2,61 +2,18 @@
 // The files have tests of their own.
 #include <gmock/gmock.h>
 
-#include "base/overloaded.h"
-#include "node/history/history_store.h"
+#include "unit/node/scripted_history.h"
 #include "unit/node/snapshot_fixture.h"
 
 namespace kvbus::node::testing {
 namespace {
 
-// It always lacks revisions 2 to 8, and rejects each piece of them.
-class StoreWithGap final : public HistoryStore {
-  public:
-    [[nodiscard]] Revision end_at_start() const override { return {}; }
-    [[nodiscard]] std::chrono::milliseconds time_of_day() const override { return {}; }
-    [[nodiscard]] std::uint64_t block_bytes_max() const override { return 0; }
-    [[nodiscard]] bool takes_block() const override { return true; }
-    void append(wire::HistoryBlock /*block*/) override {}
-    void ask(HistoryQuery query) override {
-        const Overloaded answer{
-            [](FindMissing) -> HistoryAnswer {
-                return {std::vector{wire::MissingHistory{.first = Revision{2}, .end = Revision{9}}}};
-            },
-            [&](const wire::HistoryRequest& request) -> HistoryAnswer {
-                wire::HistoryPiece piece = offered;
-                piece.id += request.id;
-                return {piece};
-            },
-            [&](const StorePiece& piece) -> HistoryAnswer {
-                pieces.push_back(piece);
-                return {PieceOutcome::rejected};
-            },
-            [](SyncFiles synced) -> HistoryAnswer { return {synced}; },
-            [](const auto& /*other*/) -> HistoryAnswer { return {std::monostate{}}; }};
-        answers_.push_back(std::visit(answer, query));
-    }
-    [[nodiscard]] std::vector<HistoryAnswer> take_answers() override {
-        return is_stalled ? std::vector<HistoryAnswer>{} : std::exchange(answers_, {});
-    }
-    void erase(const machine::Erasures& /*erasures*/) override {}
-    [[nodiscard]] std::uint64_t files_to_erase(std::uint64_t /*erasures*/) const override { return 0; }
-    [[nodiscard]] std::uint64_t losses() const override { return 0; }
-    [[nodiscard]] std::uint64_t bytes() const override { return 0; }
-    void leave_free(std::uint64_t /*bytes*/, bool /*is_urgent*/) override {}
-
-    wire::HistoryPiece offered{0,  Revision{2}, Revision{9}, {},
-                               {}, 1,           "x"};  // Its id is added to the request's.
-    std::vector<StorePiece> pieces;
-    bool is_stalled = false;
-
-  private:
-    std::vector<HistoryAnswer> answers_;
-};
-
-// Node 3 copies, and node 2 has the revisions.
+// Node 3 always lacks revisions 2 to 8, and rejects each piece of them. Node 2 has the revisions.
 class CopiedHistory : public ::testing::Test {
   protected:
     CopiedHistory() {
+        joiner.missing = {{.first = Revision{2}, .end = Revision{9}}};
+        holder.offered = {0, Revision{2}, Revision{9}, {}, {}, 1, "x"};
         cluster.elect(1);
         cluster.config().history_store = &holder;
         cluster.restart(2);
@@ -66,23 +23,29 @@ class CopiedHistory : public ::testing::Test {
         cluster.advance(std::chrono::seconds{3});
     }
 
-    StoreWithGap holder, joiner;
+    std::size_t rounds_in(std::chrono::seconds time) {
+        joiner.queries.clear();
+        cluster.advance(time);
+        return joiner.asked<FindMissing>().size();
+    }
+
+    ScriptedHistory holder, joiner;
     Cluster cluster{3, small_snapshots()};
 };
 
 TEST_F(CopiedHistory, LeavesOutWhatThisMemberDoesNotRecord) {
-    ASSERT_FALSE(joiner.pieces.empty());
-    EXPECT_THAT(joiner.pieces.front().unrecorded_prefixes, ::testing::ElementsAre("secrets/"));
+    ASSERT_FALSE(joiner.asked<StorePiece>().empty());
+    EXPECT_THAT(joiner.asked<StorePiece>().front().unrecorded_prefixes, ::testing::ElementsAre("secrets/"));
 }
 
 TEST_F(CopiedHistory, StoresOnlyAPieceThatItHasAskedFor) {
     const auto stores = [&](std::uint64_t id_offset, std::uint64_t first, std::uint64_t end,
                             const char* bytes) {
         holder.offered = {id_offset, Revision{first}, Revision{end}, {}, {}, 1, bytes};
-        joiner.pieces.clear();
+        joiner.queries.clear();
         cluster.restart(3);
         cluster.advance(std::chrono::seconds{3});
-        return !joiner.pieces.empty();
+        return !joiner.asked<StorePiece>().empty();
     };
     EXPECT_TRUE(stores(0, 3, 8, "x"));
     EXPECT_FALSE(stores(1000, 2, 9, "x"));
@@ -98,9 +61,9 @@ TEST_F(CopiedHistory, GoesOnAfterALostPiece) {
     cluster.advance(std::chrono::seconds{5});
     ASSERT_GT(cluster.sent<wire::HistoryRequest>(3).size(), requests);
     cluster.heal();
-    joiner.pieces.clear();
+    joiner.queries.clear();
     cluster.advance(std::chrono::seconds{20});
-    EXPECT_FALSE(joiner.pieces.empty());
+    EXPECT_FALSE(joiner.asked<StorePiece>().empty());
 }
 
 TEST_F(CopiedHistory, ASnapshotAwaitsTheSyncOfItsCompactedChangesButNotForEver) {
@@ -116,6 +79,50 @@ TEST_F(CopiedHistory, ASnapshotAwaitsTheSyncOfItsCompactedChangesButNotForEver) 
     EXPECT_TRUE(has_snapshot(2) && !has_snapshot(3));
     cluster.advance(std::chrono::seconds{5});
     EXPECT_TRUE(has_snapshot(3));
+}
+
+TEST_F(CopiedHistory, RoundsWithoutAGainBecomeRarerUntilThereIsANewLoss) {
+    (void)rounds_in(std::chrono::seconds{14});
+    EXPECT_EQ(rounds_in(std::chrono::seconds{10}), 0U);
+    ++joiner.loss_count;
+    EXPECT_EQ(rounds_in(std::chrono::seconds{2}), 3U);
+    joiner.missing.clear();
+    EXPECT_EQ(rounds_in(std::chrono::seconds{20}), 1U);
+}
+
+TEST_F(CopiedHistory, AnExcerptComesInPiecesThatGrowOnAQuickLinkAndLeaveItIdleForHalfOfTheTime) {
+    holder.offered = {0, Revision{4}, Revision{9}, {}, {}, 1000, "xyz"};
+    joiner.outcome = PieceOutcome::needs_more;
+    cluster.set_round_trip(std::chrono::milliseconds{20});
+    cluster.restart(3);
+    cluster.advance(std::chrono::seconds{3});
+    holder.queries.clear();
+    cluster.advance(std::chrono::seconds{1});
+    const std::vector<wire::HistoryRequest> requests = holder.asked<wire::HistoryRequest>();
+    ASSERT_THAT(requests.size(), ::testing::AllOf(::testing::Ge(20U), ::testing::Le(26U)));
+    EXPECT_EQ(requests[1].offset, requests[0].offset + 3);
+    EXPECT_EQ(requests[1].missing.first, Revision{4});
+    EXPECT_EQ(requests[1].bytes_max, wire::history_piece_bytes_max);
+
+    holder.is_stalled = true;
+    cluster.advance(std::chrono::milliseconds{200});
+    holder.is_stalled = false;
+    holder.queries.clear();
+    cluster.advance(std::chrono::seconds{1});
+    EXPECT_EQ(holder.asked<wire::HistoryRequest>().at(0).bytes_max, wire::history_piece_bytes_max / 2);
+}
+
+TEST_F(CopiedHistory, AfterAGainTheSameHolderIsAskedFirstAndMustHaveCarriedOutTheErasures) {
+    cluster.request(1, "a", {.id = 1, .body = machine::without_session(machine::Erase{{{"key"}}})});
+    joiner.outcome = PieceOutcome::complete;
+    cluster.set_round_trip(std::chrono::milliseconds{20});
+    cluster.advance(std::chrono::seconds{2});
+    const std::size_t sent = cluster.sent<wire::HistoryRequest>(3).size();
+    holder.queries.clear();
+    EXPECT_GT(rounds_in(std::chrono::seconds{1}), 10U);
+    const std::vector<wire::HistoryRequest> requests = holder.asked<wire::HistoryRequest>();
+    EXPECT_LE(cluster.sent<wire::HistoryRequest>(3).size() - sent, requests.size() + 1);
+    EXPECT_EQ(requests.at(0).erasures, 1U);
 }
 
 }  // namespace
