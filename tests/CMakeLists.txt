@@ -2,7 +2,6 @@
 add_compile_options($<$<CONFIG:Release>:-g0>)
 
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 32)
-set(small_batch 8)  # for targets whose files share local names
 
 # The simulator is a part of kvlab, so it can be built without the tests, and without GoogleTest.
 if(NOT KVBUS_TESTS)

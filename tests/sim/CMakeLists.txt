@@ -80,7 +80,7 @@ kvbus_test(sim_tests
           options_test.cc plan_test.cc report_test.cc run_test.cc shared_state_test.cc
           shrink_by_running_test.cc shrink_test.cc watch_check_test.cc story/story_test.cc
   LINKS story LABEL sim-self)
-set_target_properties(sim_tests PROPERTIES UNITY_BUILD_BATCH_SIZE ${small_batch})
+set_target_properties(sim_tests PROPERTIES UNITY_BUILD_BATCH_SIZE 8)  # Its files share local names.
 
 # etcd's API is compiled only once, and a program can hold only one build of the libraries below it. So this one takes
 # the simulator's archive alone, and the production libraries, which have no mutants.

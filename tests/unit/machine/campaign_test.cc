@@ -14,7 +14,7 @@ Command campaign(std::uint64_t lease, std::string_view name, std::string_view va
 }
 
 // With leases 1 and 0xabc, of ten and twenty seconds.
-Machine with_two_leases() {
+Machine with_leases_of_candidates() {
     Machine machine;
     machine.apply(command(LeaseGrant{LeaseId{1}, seconds{10}}));
     machine.apply(command(LeaseGrant{LeaseId{0xabc}, seconds{20}}));
@@ -28,7 +28,7 @@ std::string first(const Machine& machine, std::string_view name) {
 }
 
 TEST(Campaign, TakesAPlaceWithAKeyThatBelongsToTheLease) {
-    Machine machine = with_two_leases();
+    Machine machine = with_leases_of_candidates();
     EXPECT_EQ(told(machine.apply(campaign(0xabc, "lock", "me"))), "2: lock/abc since 2");
     EXPECT_EQ(told(machine.apply(campaign(1, "lock", "you"))), "3: lock/1 since 3");
     EXPECT_THAT(everything(machine), ElementsAre("lock/1=you 3/3/1", "lock/abc=me 2/2/1"));
@@ -37,7 +37,7 @@ TEST(Campaign, TakesAPlaceWithAKeyThatBelongsToTheLease) {
 }
 
 TEST(Campaign, WhoHasAPlaceKeepsIt) {
-    Machine machine = with_two_leases();
+    Machine machine = with_leases_of_candidates();
     machine.apply(campaign(1, "lock", "me"));
     machine.apply(put("lock/1", "said later"));
     EXPECT_EQ(told(machine.apply(campaign(1, "lock", "again"))), "3: lock/1 since 2");
@@ -57,7 +57,7 @@ TEST(Campaign, NeedsALeaseThatIsThere) {
 }
 
 TEST(Campaign, ARetryGetsTheSamePlace) {
-    Machine machine = with_two_leases();
+    Machine machine = with_leases_of_candidates();
     const Command retried = by(7, 1, 1, campaign(1, "lock"));
     const Outcome outcome = machine.apply(retried);
     machine.apply(remove("lock/1"));
@@ -66,7 +66,7 @@ TEST(Campaign, ARetryGetsTheSamePlace) {
 }
 
 TEST(Line, TheLowestCreateRevisionIsFirst) {
-    Machine machine = with_two_leases();
+    Machine machine = with_leases_of_candidates();
     EXPECT_EQ(first(machine, "lock"), "nobody");
     machine.apply(campaign(0xabc, "lock"));
     machine.apply(campaign(1, "lock"));

@@ -161,13 +161,13 @@ TEST(Lease, RevokedWithoutKeysMakesNoRevision) {
 
 // --- which keys belong to it -------------------------------------------------------------------------------
 
-struct Change {
+struct KeyChange {
     std::string_view title;
     Command command;
     bool stays = false;
 };
 
-class LeasedKey : public ::testing::TestWithParam<Change> {};
+class LeasedKey : public ::testing::TestWithParam<KeyChange> {};
 
 TEST_P(LeasedKey, BelongsToItsLeaseUntilItIsRemovedOrPutWithoutIt) {
     Machine machine = with_two_leases();
@@ -187,18 +187,20 @@ TEST_P(LeasedKey, BelongsToItsLeaseUntilItIsRemovedOrPutWithoutIt) {
 
 INSTANTIATE_TEST_SUITE_P(
     After, LeasedKey,
-    ::testing::Values(
-        Change{"put_without_lease", put("a", "2")}, Change{"put_with_the_same", put_with(1, "a", "2"), true},
-        Change{"put_with_another", put_with(2, "a", "2")},
-        Change{"put_with_ttl", command(Put{.key = "a", .ttl = seconds{5}})},
-        Change{"put_that_ignores_lease", command(Put{.key = "a", .value = "2", .ignore_lease = true}), true},
-        Change{"put_that_ignores_value", command(Put{.key = "a", .ignore_value = true})},
-        Change{"append", command(Append{"a", "2"}), true}, Change{"increment", command(Increment{"a"}), true},
-        Change{"removal", remove("a")}, Change{"removal_of_a_range", remove("a", "b")},
-        Change{"removal_with_answer", command(Delete{.key = "a", .prev_kv = true})},
-        Change{"transaction", command(txn({}, {{Put{"a", ""}}}))},
-        Change{"transaction_of_removal", command(txn({}, {{Delete{"a"}}}))},
-        Change{"revocation_of_another", revoke(2), true}),
+    ::testing::Values(KeyChange{"put_without_lease", put("a", "2")},
+                      KeyChange{"put_with_the_same", put_with(1, "a", "2"), true},
+                      KeyChange{"put_with_another", put_with(2, "a", "2")},
+                      KeyChange{"put_with_ttl", command(Put{.key = "a", .ttl = seconds{5}})},
+                      KeyChange{"put_that_ignores_lease",
+                                command(Put{.key = "a", .value = "2", .ignore_lease = true}), true},
+                      KeyChange{"put_that_ignores_value", command(Put{.key = "a", .ignore_value = true})},
+                      KeyChange{"append", command(Append{"a", "2"}), true},
+                      KeyChange{"increment", command(Increment{"a"}), true},
+                      KeyChange{"removal", remove("a")}, KeyChange{"removal_of_a_range", remove("a", "b")},
+                      KeyChange{"removal_with_answer", command(Delete{.key = "a", .prev_kv = true})},
+                      KeyChange{"transaction", command(txn({}, {{Put{"a", ""}}}))},
+                      KeyChange{"transaction_of_removal", command(txn({}, {{Delete{"a"}}}))},
+                      KeyChange{"revocation_of_another", revoke(2), true}),
     [](const auto& info) { return std::string(info.param.title); });
 
 TEST(Lease, AKeyThatMovesGoesWithItsNewLease) {

@@ -11,27 +11,28 @@
 namespace kvbus::machine {
 namespace {
 
-constexpr Limits limits{
+constexpr Limits session_limits{
     .sessions_max = 5, .unanswered_max = 16, .session_idle_max = std::chrono::seconds{10}};
 
-class Model {
+class SessionModel {
   public:
     void advance(ClusterTime time) {
         time_ = std::max(time_, time);
         std::erase_if(sessions_, [&](const auto& session) {
-            return time_ - session.second.last_use > limits.session_idle_max;
+            return time_ - session.second.last_use > session_limits.session_idle_max;
         });
     }
 
     Outcome apply(const Command& command) {
         if (!command.client) return write(command);
         const bool known = sessions_.contains(command.client);
-        if (!known && sessions_.size() == limits.sessions_max) return {Code::overloaded, revision_, 0};
+        if (!known && sessions_.size() == session_limits.sessions_max)
+            return {Code::overloaded, revision_, 0};
         Session& session = sessions_[command.client];
         session.last_use = time_;
         session.first = std::max(session.first, command.first_unanswered);
         if (command.sequence < session.first) return {Code::stale_request, revision_, 0};
-        if (command.sequence >= session.first + limits.unanswered_max)
+        if (command.sequence >= session.first + session_limits.unanswered_max)
             return {Code::overloaded, revision_, 0};
         if (!session.outcomes.contains(command.sequence)) session.outcomes[command.sequence] = write(command);
         return session.outcomes[command.sequence];
@@ -126,7 +127,7 @@ Command random_command(Random& random, std::string& key, std::string& second) {
     Command command = is_put ? put(key, second) : remove(key, second);
     if (random.chance(0.3)) return command;
     // Windows of sequences that move on and overlap: retries, gaps, stale ones and too new ones.
-    static_assert(limits.unanswered_max == 16);
+    static_assert(session_limits.unanswered_max == 16);
     const std::uint64_t first = 1 + random.below(200);
     return by(1 + random.below(8), first + random.below(20), first, command);
 }
@@ -135,8 +136,8 @@ class ModelTest : public ::testing::TestWithParam<std::uint64_t> {};
 
 TEST_P(ModelTest, GivesTheSameAnswers) {
     Random random(GetParam());
-    Machine machine(limits);
-    Model model;
+    Machine machine(session_limits);
+    SessionModel model;
     ClusterTime time{};
     for (int step = 0; step < 50'000; ++step) {
         if (random.chance(0.01)) {
@@ -177,8 +178,8 @@ INSTANTIATE_TEST_SUITE_P(Seeds, ModelTest, ::testing::Values(1, 2, 3));
 // the time of day or on the order of a hash table.
 TEST(Determinism, TheSameLogGivesTheSameHash) {
     Random random(7);
-    Machine one(limits);
-    Machine other(limits);
+    Machine one(session_limits);
+    Machine other(session_limits);
     for (int step = 0; step < 20'000; ++step) {
         std::string key;
         std::string second;

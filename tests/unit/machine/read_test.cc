@@ -7,7 +7,7 @@
 namespace kvbus::machine {
 namespace {
 
-const RangeQuery all{.key = "a", .range_end = "z"};
+const RangeQuery all_letters{.key = "a", .range_end = "z"};
 
 Machine with_keys(int count) {
     Machine machine;
@@ -18,17 +18,18 @@ Machine with_keys(int count) {
 
 TEST(OnlyReads, LooksAtAllBranchesAndWhatIsNestedInThem) {
     EXPECT_TRUE(only_reads({}));
-    EXPECT_TRUE(only_reads(txn({{"k"}}, {{all}}, {{all}})));
-    EXPECT_TRUE(only_reads(txn({}, {{txn({}, {{all}})}})));
-    EXPECT_FALSE(only_reads(txn({}, {{all}}, {{Delete{"k"}}})));
+    EXPECT_TRUE(only_reads(txn({{"k"}}, {{all_letters}}, {{all_letters}})));
+    EXPECT_TRUE(only_reads(txn({}, {{txn({}, {{all_letters}})}})));
+    EXPECT_FALSE(only_reads(txn({}, {{all_letters}}, {{Delete{"k"}}})));
     EXPECT_FALSE(only_reads(txn({}, {{txn({}, {}, {{Put{"k", "v"}}})}})));
 }
 
 TEST(Read, AnswersWhatAnEntryWouldAndChangesNothing) {
     Machine machine = with_keys(3);
     const auto before = machine.replica_hash();
-    const Txn reads = txn({{.key = "k0", .target = CompareTarget::value, .value = "0"}},
-                          {{all}, {txn({}, {{RangeQuery{.key = "k1"}}})}}, {{RangeQuery{.key = "none"}}});
+    const Txn reads =
+        txn({{.key = "k0", .target = CompareTarget::value, .value = "0"}},
+            {{all_letters}, {txn({}, {{RangeQuery{.key = "k1"}}})}}, {{RangeQuery{.key = "none"}}});
     const Outcome read = machine.read(reads);
     EXPECT_EQ(told(read), "4: then {3 [k0=0 k1=1 k2=2]; then {1 [k1=1]}}");
     EXPECT_EQ(machine.replica_hash(), before);
@@ -44,7 +45,7 @@ TEST(KeysVisited, CountsWhatARangeGoesThrough) {
         (void)machine.range(query);
         return machine.keys_visited() - before;
     };
-    EXPECT_EQ(visited_by(all), 100U);
+    EXPECT_EQ(visited_by(all_letters), 100U);
     EXPECT_EQ(visited_by({.key = "a", .range_end = "z", .count_only = true}), 0U);
     EXPECT_EQ(visited_by({.key = "k7"}), 0U);
     EXPECT_EQ(visited_by({.key = "a", .range_end = "z", .revision = Revision{51}}), 100U);  // later keys too

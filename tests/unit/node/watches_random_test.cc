@@ -13,7 +13,7 @@ namespace {
 using std::chrono::milliseconds;
 using wire::WatchRequest;
 
-struct Change {
+struct HistoryChange {
     Revision revision;
     std::uint64_t index = 0;
     bool is_put = true;
@@ -21,8 +21,8 @@ struct Change {
     std::optional<KeyValue> previous;
 };
 
-std::vector<Change> history_of(const machine::Machine& machine) {
-    std::vector<Change> all;
+std::vector<HistoryChange> history_of(const machine::Machine& machine) {
+    std::vector<HistoryChange> all;
     machine.visit_events(Revision{2}, [&](const machine::Event& event) {
         const Revision revision = event.record.mod_revision;
         const std::uint64_t index =
@@ -49,13 +49,14 @@ struct Watcher {
     };
     std::vector<Mark> marks;
 
-    [[nodiscard]] bool wants(const Change& change) const {
+    [[nodiscard]] bool wants(const HistoryChange& change) const {
         return machine::KeySpan{key, range_end}.contains(change.kv.key) &&
                (change.is_put ? !request.no_put : !request.no_delete);
     }
-    [[nodiscard]] std::vector<const Change*> wanted(const std::vector<Change>& all, const Mark& until) const {
-        std::vector<const Change*> wanted;
-        for (const Change& change : all) {
+    [[nodiscard]] std::vector<const HistoryChange*> wanted(const std::vector<HistoryChange>& all,
+                                                           const Mark& until) const {
+        std::vector<const HistoryChange*> wanted;
+        for (const HistoryChange& change : all) {
             if (std::pair(change.revision, change.index) < std::pair(until.next, until.offset) &&
                 wants(change))
                 wanted.push_back(&change);

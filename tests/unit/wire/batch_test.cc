@@ -13,7 +13,7 @@ using machine::Command;
 using machine::Delete;
 using machine::Put;
 
-const Command put{ClientId{11}, Sequence{13}, Sequence{12}, Put{"key", "value"}};
+const Command one_put{ClientId{11}, Sequence{13}, Sequence{12}, Put{"key", "value"}};
 const Command remove_range{ClientId{21}, Sequence{23}, Sequence{22}, Delete{"from", "to"}};
 
 std::string batch_of(std::initializer_list<Command> commands, ClusterTime time = ClusterTime{99}) {
@@ -24,12 +24,12 @@ std::string batch_of(std::initializer_list<Command> commands, ClusterTime time =
 }
 
 TEST(Batch, IsTimeAndCommandsBackToBack) {
-    EXPECT_EQ(oracle::read(batch_of({put, remove_range})),
+    EXPECT_EQ(oracle::read(batch_of({one_put, remove_range})),
               "[1 99] [1 11 13 12 'key' 'value'] [2 21 23 22 'from' 'to']");
 }
 
 TEST(Batch, ReadsBackWhatWasBuilt) {
-    const std::string bytes = batch_of({put, remove_range}, ClusterTime{-5});
+    const std::string bytes = batch_of({one_put, remove_range}, ClusterTime{-5});
     BatchReader reader(bytes);
     EXPECT_EQ(reader.time(), ClusterTime{-5});
 
@@ -55,7 +55,7 @@ TEST(Batch, BuilderStartsOverAfterClear) {
     BatchBuilder builder;
     EXPECT_TRUE(builder.empty());
     const std::size_t empty_size = builder.bytes();
-    builder.add(put);
+    builder.add(one_put);
     EXPECT_EQ(builder.commands(), 1U);
     EXPECT_EQ(oracle::read(builder.finish(ClusterTime{1})), "[1 1] [1 11 13 12 'key' 'value']");
     EXPECT_EQ(oracle::read(builder.finish(ClusterTime{2})), "[1 2] [1 11 13 12 'key' 'value']");
@@ -70,7 +70,7 @@ TEST(Batch, CarriesLimitsOfHistoryThatAreNotTheUsualOnes) {
         .bytes_max = 1 << 20, .revisions_max = 10, .age_max = std::chrono::nanoseconds{5}};
     BatchBuilder builder(limits);
     builder.clear();
-    builder.add(put);
+    builder.add(one_put);
     const std::string bytes(builder.finish(ClusterTime{1}));
     EXPECT_EQ(oracle::read(bytes), "[1 1 1048576 10 5] [1 11 13 12 'key' 'value']");
     BatchReader reader(bytes);
@@ -78,7 +78,7 @@ TEST(Batch, CarriesLimitsOfHistoryThatAreNotTheUsualOnes) {
     EXPECT_TRUE(reader.next());
     EXPECT_FALSE(reader.next());
     EXPECT_TRUE(reader.ok());
-    EXPECT_EQ(BatchReader(batch_of({put})).history_limits(), machine::HistoryLimits{});
+    EXPECT_EQ(BatchReader(batch_of({one_put})).history_limits(), machine::HistoryLimits{});
 }
 
 // Releases before levels read two elements or five, and end at any other number.
@@ -91,7 +91,7 @@ TEST(Batch, MayRaiseTheLevel) {
     EXPECT_EQ(reader.history_limits(), machine::HistoryLimits{});
     EXPECT_FALSE(reader.next());
     EXPECT_TRUE(reader.ok());
-    EXPECT_EQ(BatchReader(batch_of({put})).raised_to(), machine::Level{});
+    EXPECT_EQ(BatchReader(batch_of({one_put})).raised_to(), machine::Level{});
 
     BatchBuilder unknown({}, machine::Level{machine::level_newest.value + 1});
     EXPECT_FALSE(BatchReader(unknown.finish(ClusterTime{1})).ok());
@@ -106,7 +106,7 @@ TEST(Batch, AnEmptyOneIsValid) {
 }
 
 TEST(Batch, EveryTruncationIsNoticed) {
-    const std::string bytes = batch_of({put});
+    const std::string bytes = batch_of({one_put});
     const std::size_t header = batch_of({}).size();
     for (std::size_t size = 0; size < bytes.size(); ++size) {
         BatchReader reader(std::string_view(bytes).substr(0, size));

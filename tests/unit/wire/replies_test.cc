@@ -11,11 +11,11 @@ namespace {
 using machine::Outcome;
 using machine::RangeResult;
 
-ReplyHead head(RequestType type) {
+ReplyHead reply_head(RequestType type) {
     return {7, type, {ClusterId{11}, NodeId{12}, 13, Revision{14}, NodeId{15}}};
 }
 
-Reply read(std::string_view bytes) {
+Reply read_reply(std::string_view bytes) {
     ReplyReader reader(bytes);
     auto reply = reader.next();
     EXPECT_TRUE(reply.ok());
@@ -77,32 +77,32 @@ NodeStatus numbered_status() {
 
 std::string error_reply(Code code, std::string_view message) {
     std::string out;
-    append_error_reply(out, head(RequestType::put), code, message);
+    append_error_reply(out, reply_head(RequestType::put), code, message);
     return out;
 }
 
 std::string write_reply(const Outcome& outcome) {
     std::string out;
-    append_write_reply(out, head(RequestType::remove), outcome);
+    append_write_reply(out, reply_head(RequestType::remove), outcome);
     return out;
 }
 
 std::string range_reply(RangeResult result, bool keys_only, bool more) {
     result.more = more;
     std::string out;
-    append_range_reply(out, head(RequestType::range), result, keys_only);
+    append_range_reply(out, reply_head(RequestType::range), result, keys_only);
     return out;
 }
 
 std::string status_reply() {
     std::string out;
-    append_status_reply(out, head(RequestType::status), numbered_status());
+    append_status_reply(out, reply_head(RequestType::status), numbered_status());
     return out;
 }
 
 std::string members_reply(const std::vector<Member>& members) {
     std::string out;
-    append_members_reply(out, head(RequestType::members), members, Index{16});
+    append_members_reply(out, reply_head(RequestType::members), members, Index{16});
     return out;
 }
 
@@ -134,7 +134,7 @@ TEST(Replies, OnTheWire) {
 }
 
 TEST(Replies, TheHeadReadsBack) {
-    const Reply reply = read(write_reply({Code::ok, Revision{14}, 2}));
+    const Reply reply = read_reply(write_reply({Code::ok, Revision{14}, 2}));
     EXPECT_EQ(reply.head.id, 7U);
     EXPECT_EQ(reply.head.type, RequestType::remove);
     EXPECT_EQ(reply.head.header.cluster, ClusterId{11});
@@ -145,14 +145,14 @@ TEST(Replies, TheHeadReadsBack) {
 }
 
 TEST(Replies, BodiesReadBack) {
-    EXPECT_EQ(std::get<Outcome>(read(write_reply({Code::ok, Revision{9}, 2})).body),
+    EXPECT_EQ(std::get<Outcome>(read_reply(write_reply({Code::ok, Revision{9}, 2})).body),
               (Outcome{Code::ok, Revision{9}, 2}));
 
-    const auto error = std::get<Error>(read(error_reply(Code::no_space, "full")).body);
+    const auto error = std::get<Error>(read_reply(error_reply(Code::no_space, "full")).body);
     EXPECT_EQ(error.code, Code::no_space);
     EXPECT_EQ(error.message, "full");
 
-    const auto range = std::get<machine::RangeAnswer>(read(range_reply(two_records, false, true)).body);
+    const auto range = std::get<machine::RangeAnswer>(read_reply(range_reply(two_records, false, true)).body);
     EXPECT_EQ(range.count, 5U);
     EXPECT_TRUE(range.more);
     ASSERT_EQ(range.kvs.size(), 2U);
@@ -165,7 +165,7 @@ TEST(Replies, BodiesReadBack) {
     EXPECT_EQ(range.kvs[1].lease, LeaseId{});
 
     const auto [members, as_of, cluster_keys, request_bytes_max, witnesses] =
-        std::get<MembersReply>(read(members_reply({{NodeId{1}, "n", "p", "c"}})).body);
+        std::get<MembersReply>(read_reply(members_reply({{NodeId{1}, "n", "p", "c"}})).body);
     EXPECT_EQ(as_of, Index{16});
     EXPECT_TRUE(cluster_keys.empty());
     EXPECT_TRUE(witnesses.empty());
@@ -176,9 +176,9 @@ TEST(Replies, BodiesReadBack) {
 }
 
 TEST(Replies, StatusReadsBackFieldByField) {
-    const auto status = std::get<NodeStatus>(read(status_reply()).body);
+    const auto status = std::get<NodeStatus>(read_reply(status_reply()).body);
     std::string again;
-    append_status_reply(again, head(RequestType::status), status);
+    append_status_reply(again, reply_head(RequestType::status), status);
     EXPECT_EQ(again, status_reply());
     EXPECT_EQ(status.role, "leader");
     EXPECT_EQ(status.state_hash, 5U);
@@ -206,7 +206,7 @@ TEST(Replies, AlarmsHaveLimits) {
         NodeStatus status = numbered_status();
         status.alarms = alarms;
         std::string bytes;
-        append_status_reply(bytes, head(RequestType::status), status);
+        append_status_reply(bytes, reply_head(RequestType::status), status);
         return ReplyReader(bytes).next();
     };
     const Alarm alarm{"MEMORY", {}, "m"};
@@ -228,7 +228,7 @@ TEST(Replies, OfAnOlderNodeHaveFewerStatusFields) {
             packer.pack(text);
         packer.pack(77);
     });
-    const auto status = std::get<NodeStatus>(read(bytes).body);
+    const auto status = std::get<NodeStatus>(read_reply(bytes).body);
     EXPECT_EQ(status.role, "follower");
     EXPECT_EQ(status.commit, 77U);
     EXPECT_EQ(status.applied, 0U);
@@ -236,7 +236,7 @@ TEST(Replies, OfAnOlderNodeHaveFewerStatusFields) {
 
 TEST(Replies, MessagesAreCutToTheirLimit) {
     const std::string long_message(limits::message_bytes_max + 1, 'x');
-    const auto error = std::get<Error>(read(error_reply(Code::internal, long_message)).body);
+    const auto error = std::get<Error>(read_reply(error_reply(Code::internal, long_message)).body);
     EXPECT_EQ(error.message.size(), limits::message_bytes_max);
 }
 
@@ -257,7 +257,7 @@ TEST(Replies, ACodeOfALaterVersionIsAnErrorStill) {
             packer.pack(number);
         packer.pack("something new");
     });
-    const auto error = std::get<Error>(read(bytes).body);
+    const auto error = std::get<Error>(read_reply(bytes).body);
     EXPECT_EQ(error.code, Code::internal);
     EXPECT_EQ(error.message, "something new");
 }
@@ -265,7 +265,7 @@ TEST(Replies, ACodeOfALaterVersionIsAnErrorStill) {
 TEST(Replies, ToAnUnreadableRequestHaveNoType) {
     std::string bytes;
     append_error_reply(bytes, {7, unknown_type, {}}, Code::unsupported, "type: 9");
-    EXPECT_EQ(read(bytes).head.type, unknown_type);
+    EXPECT_EQ(read_reply(bytes).head.type, unknown_type);
 }
 
 TEST(Replies, OfAnotherProtocolAreRefused) {

@@ -162,7 +162,7 @@ TEST(Requests, AreBoundedByTheNodesSetting) {
                 HasSubstr("at most 1638400; for more"));
 }
 
-struct Refusal {
+struct RefusedRequest {
     std::string bytes;
     Code code;
     std::string message;
@@ -172,7 +172,7 @@ TEST(Requests, AreRefusedWithTheFieldAndTheLimit) {
     const std::string key(limits::key_bytes_max + 1, 'k');
     const std::string value(limits::value_bytes_max + 1, 'v');
     const std::string extra(limits::request_bytes_max, 'x');
-    const std::initializer_list<Refusal> table = {
+    const std::initializer_list<RefusedRequest> table = {
         {encoded(put_request(key, "v")), Code::too_large, "key: 32769 bytes, at most 32768"},
         {encoded(put_request("k", value)), Code::too_large, "value: 10420225 bytes, at most 10420224"},
         {encoded(put_request("", "v")), Code::invalid_argument, "key: empty"},
@@ -199,7 +199,7 @@ TEST(Requests, AreRefusedWithTheFieldAndTheLimit) {
         {array(1, 3, 7, 0, "k", "", "x"), Code::malformed, "field 7, limit,"},
         {array(1, 3, 7, 0, "k", "", 0, "x"), Code::malformed, "field 8, options,"},
     };
-    for (const Refusal& expected : table) {
+    for (const RefusedRequest& expected : table) {
         const BadRequest bad = refused(expected.bytes);
         EXPECT_EQ(bad.error.code, expected.code) << bad.error.message;
         EXPECT_THAT(bad.error.message, HasSubstr(expected.message));
