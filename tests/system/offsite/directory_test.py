@@ -1,5 +1,7 @@
 """An off-site copy in a directory: what it restores, and what it says when it cannot."""
+import base64
 import json
+import os
 import signal
 import time
 
@@ -47,6 +49,21 @@ class OneMember(OffsiteCase):
         self.assertEqual(span["firstRevision"], 2)
         self.sh(f"kvctl snapshot verify {span['url']} --until {span['from']}")
         self.assertRegex(self.sh("kvctl offsite list copy"), r"has 1 bases and \d+ segments.*\n  from \S+ \(revision 2\) to \S+\n")
+
+    def test_a_stop_sends_the_last_writes_however_long_the_interval_is(self):
+        self.stop("uploader")
+        self.recipient = self.sh("rm secret.key; kvctl offsite keygen secret.key").strip()  # The new base shows the start.
+        self.start_uploader(flags="--interval 2m", says="Copied a base")
+        last = self.write("a", "1")
+        self.stop("uploader")
+        self.assert_restores(last)
+
+    def test_the_uploader_goes_on_after_more_log_than_its_queue_holds(self):
+        for _ in range(7):
+            for _ in range(7):
+                self.write("large", base64.b64encode(os.urandom(750_000)).decode())
+            self.await_copied()
+        self.assertGreater(sum(path.stat().st_size for path in self.objects("log")), 33 << 20)
 
     def test_other_keys_begin_a_new_chain_and_the_same_keys_do_not(self):
         self.stop("uploader")

@@ -25,6 +25,7 @@ constexpr std::size_t queued_overhead_bytes = 256;
 constexpr std::uint64_t log_bytes_between_bases_min = 32 << 20;
 // A member keeps only 16 MiB of log behind a new snapshot, so the log is read more often than it is sent.
 constexpr int reads_per_interval = 10;
+constexpr Duration hurried_read_pause = std::chrono::milliseconds{50};
 
 constexpr std::uint64_t random_id_bits = 0xffff'ffff;
 
@@ -80,11 +81,21 @@ Uploader::Standing Uploader::standing() const {
 void Uploader::hurry() {
     const std::lock_guard lock(mutex_);
     hurries_ = true;
+    changed_.notify_all();
 }
 
 bool Uploader::pause(Duration time) {
     std::unique_lock lock(mutex_);
     return !changed_.wait_for(lock, time, [this] { return is_stopping_.load(); });
+}
+
+// A tenth of the longest interval is more than a stop may take, so hurry() ends this pause.
+bool Uploader::pause_reading() {
+    std::unique_lock lock(mutex_);
+    const bool was_hurried = hurries_;
+    const Duration time = was_hurried ? hurried_read_pause : options_.interval / reads_per_interval;
+    changed_.wait_for(lock, time, [&] { return is_stopping_ || hurries_ != was_hurried; });
+    return !is_stopping_;
 }
 
 void Uploader::warn(const std::string& message) {
@@ -136,7 +147,7 @@ void Uploader::seal(SegmentBuilder& builder, std::optional<Instant> complete_unt
 void Uploader::read_log() {
     std::optional<SegmentBuilder> builder;
     Instant next_seal{};
-    for (bool is_behind = false; is_behind ? !is_stopping_ : pause(options_.interval / reads_per_interval);) {
+    for (bool is_behind = false; is_behind ? !is_stopping_ : pause_reading();) {
         std::unique_lock lock(mutex_);
         const std::optional<wire::LogPlace> start = std::exchange(next_start_, std::nullopt);
         const bool hurries = hurries_, is_reading = is_reading_;

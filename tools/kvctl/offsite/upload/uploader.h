@@ -75,7 +75,9 @@ class Uploader {
     [[nodiscard]] std::string encrypted(std::string plain) const;
     [[nodiscard]] Result<void> put(const std::string& name, std::string_view bytes, bool& is_failing);
     void warn(const std::string& message);
-    bool pause(Duration time);  // Returns false once the uploader stops.
+    // Both return false once the uploader stops.
+    bool pause(Duration time);
+    bool pause_reading();
 
     Client& client_;
     const Endpoints endpoints_;
