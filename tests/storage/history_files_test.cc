@@ -131,6 +131,22 @@ TEST_F(HistoryDirectory, AStartKeepsTheMarkAndRemovesOnlyUnfinishedFiles) {
     EXPECT_TRUE(std::filesystem::exists(dir.path() / copy));
 }
 
+TEST_F(HistoryDirectory, AFileThatACrashLeftOpenGetsTheNameThatAStopGivesIt) {
+    append(block_of(2, 4, now));
+    append(block_of(4, 6, now += 30min));
+    const HistoryFile recovered = reopened().files().at(0);
+    EXPECT_EQ(recovered.name(), (HistoryFile{Revision{2}, Revision{6}, now - 30min, now}.name()));
+}
+
+TEST_F(HistoryDirectory, ABlockThatArrivesAfterAnErasureLacksExactlyTheErasedChanges) {
+    HistoryEraser eraser(files, compressor);
+    machine::Erasures erasures;
+    ASSERT_TRUE(erasures.add(std::array{machine::ErasedKeys{"k"}}, Revision{5}));
+    eraser.begin(erasures);
+    for (const std::uint64_t first : {4, 5, 6})
+        EXPECT_EQ(eraser.without_erased(block_of(first, 8))->values, "vv") << first;
+}
+
 TEST_F(HistoryDirectory, AReadDoesBoundedWorkAndAGapEndsWithTheRequest) {
     for (std::uint64_t first = 10; first < 310; ++first)
         append(block_of(first, first + 1, now));

@@ -95,6 +95,16 @@ TEST_F(Exports, WithoutALeaderOneBeginsAfterTheElectionTimeoutAndEndsWithTheNext
     EXPECT_TRUE(bolt::is_placeholder(content_of(snap / "db")));
 }
 
+TEST_F(Exports, AWithdrawnOneIsSoonFollowedByTheNext) {
+    export_without_leader();
+    database.withdraw();
+    ASSERT_FALSE(has_export());
+    run(10ms);
+    wait_until([&] { return database.ticket_for({}).withdrawals == 2; });  // The exporter's own follows.
+    run(3100ms);
+    wait_until([&] { return has_export(); });
+}
+
 TEST_F(Exports, AStopKeepsACurrentExport) {
     export_without_leader();
     run(5s);

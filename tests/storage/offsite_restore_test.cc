@@ -140,6 +140,23 @@ TEST_F(OffsiteRestore, AHeadDependsOnTheTargetAlone) {
     EXPECT_EQ(load_state(dir.path(), {})->head.taken, second(4));
 }
 
+TEST_F(OffsiteRestore, ARevisionWithinAnEntryComesBack) {
+    wire::BatchBuilder batch;
+    for (const char* value : {"first", "second", "third"})
+        batch.add(machine::without_session(machine::Put{"key", value}));
+    const raft::Entry entry{{Term{1}, Index{3}}, raft::EntryType::commands, Blob::copy_of(batch.finish({}))};
+    ASSERT_TRUE(node::apply_entry(present.machine, entry));
+    SegmentBuilder builder(ClusterId{1}, {Index{2}, 1});
+    builder.add(
+        {.epoch = 1, .is_complete = true, .state_hash = present.machine.state_hash(), .entries = {entry}},
+        second(3));
+    const auto [segment, bytes] = builder.take();
+    put(log_folder + name_of(segment), bytes);
+    EXPECT_EQ(at_revision(3), "first");
+    EXPECT_EQ(at_revision(4), "second");
+    EXPECT_EQ(at_revision(5), "third");
+}
+
 TEST_F(OffsiteRestore, AGapEndsOnlyTheTargetsBeyondIt) {
     write_through(present, 4);
     write_through(present, 6, false);

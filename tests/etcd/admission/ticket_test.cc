@@ -101,6 +101,19 @@ TEST_F(Tickets, WritesWaitForTheNodesCreditAndDelayNoReadOrStream) {
     EXPECT_TRUE(second.has_run);
 }
 
+TEST_F(Tickets, EachLaneGetsItsOwnCreditUpToItsBound) {
+    const auto limits_for = [&](const Admission::Credit& credit) {
+        admission_.set_credit(credit);
+        return std::vector<std::uint64_t>{
+            admission_.lane(Kind::write).limit.cost, admission_.lane(Kind::read).limit.cost,
+            admission_.lane(Kind::stream).limit.cost, admission_.uploads().limit.cost,
+            admission_.json_calls().limit.calls};
+    };
+    EXPECT_EQ(limits_for({1, 2, 3, 4}), (std::vector<std::uint64_t>{1, 2, 6 * mib, 3, 4}));
+    EXPECT_EQ(limits_for({99 * mib, 99 * mib, 3, 4}),
+              (std::vector<std::uint64_t>{32 * mib, 6 * mib, 6 * mib, 3, 4}));
+}
+
 TEST_F(Tickets, OnlyAServedWritePostponesTheStallOfWaitingWrites) {
     for (const Ticket::Route served : {put, range, stream}) {
         calls_.clear();

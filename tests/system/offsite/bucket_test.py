@@ -35,6 +35,17 @@ class Rclone(OffsiteCase):
         self.assert_restores(during, f"--rev {during}")
         self.assertIn("Verified 1 bases", self.sh(f"kvctl snapshot verify '{self.url}'"))
 
+    def test_after_a_timeout_a_download_is_repeated_and_an_upload_takes_another_name(self):
+        self.start_uploader()
+        self.await_copied()
+        self.proxy.stalls = {"PUT", "GET"}
+        last = self.write("a", "1")
+        self.assertIn("Verified 1 bases", self.sh(f"kvctl snapshot verify '{self.url}'"))
+        self.await_copied()
+        uploads = [path for method, path, _ in self.proxy.requests if method == "PUT"]
+        self.assertEqual((self.proxy.stalls, len(uploads)), (set(), len(set(uploads))))
+        self.assert_restores(last)
+
     def test_credentials_that_cannot_delete_are_enough(self):
         self.proxy.denies_deletes = True
         self.start_uploader(flags="--interval 100ms --keep 1s")

@@ -40,6 +40,7 @@ class SpoilingProxy:
 
     def __init__(self, case, server_port, seed=1):
         self.share, self.is_away, self.denies_deletes = 0.0, False, False
+        self.stalls = set()  # The next request for an object by each of these methods gets no reply.
         self.requests = []  # (method, path, bytes)
         dice, proxy = random.Random(seed), self
 
@@ -68,6 +69,10 @@ class SpoilingProxy:
             def serve(self):
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
                 proxy.requests.append((self.command, self.path, len(body)))
+                if self.command in proxy.stalls and "?" not in self.path:
+                    proxy.stalls.discard(self.command)
+                    self.close_connection = True
+                    return self.rfile.read()  # until the client gives up
                 fault = dice.choice(["refuse", "delay", "lose reply", "cut", "repeat"]) if dice.random() < proxy.share else ""
                 if proxy.is_away or fault == "refuse":
                     return self.reply(503, b"<Error><Code>SlowDown</Code></Error>")

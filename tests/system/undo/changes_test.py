@@ -1,7 +1,11 @@
 """The rows of `kvctl changes`, and its search."""
+import json
 import re
 import time
+from urllib.request import ProxyHandler, Request, build_opener
 
+from console.fixture import start_console
+from etcd_api.fixture import b64
 from harness.clock import set_clock
 from undo.actions_test import TERMINATING, ActionsCase, written_by
 from undo.clock_test import ClockCase
@@ -63,6 +67,26 @@ class Changes(ActionsCase):
         time.sleep(0.3)  # The history has times to 0.1 s.
         self.store({"secrets/shop/late": stored("Secret", "late", metadata=written_by("other"))})
         self.assertEqual([row["object"] for row in self.rows(f"--until {until}")], ["secrets/shop/early"])
+
+
+class Pages(ClockCase, ActionsCase):
+    def test_each_match_of_a_search_is_on_exactly_one_page_of_the_console(self):
+        count = 55  # A page has 50 actions.
+        for number in range(count):
+            set_clock(self, "m1", 100 * (number - count))
+            self.put(f"/registry/secrets/shop/match{number}", stored("Secret", f"match{number}"), node="m1")
+        self.compact()
+        self.restart(["m1"])  # Only the times on disk remain.
+        origin, token = start_console(self).split("/#")
+        pages, last = [], self.revision()
+        while last:
+            body = f"{token}\n{json.dumps({'name': b64('match'), 'last': last})}".encode()
+            with build_opener(ProxyHandler({})).open(Request(f"{origin}/api/changes", body, {"Origin": origin})) as reply:
+                page = json.load(reply)
+            pages.append(page["changes"])
+            last = page.get("next")
+        self.assertGreater(len(pages), 1)
+        self.assertEqual(sum(map(len, pages)), count)
 
 
 class Neighbours(ClockCase, ActionsCase):

@@ -39,6 +39,17 @@ class OneMember(HistoryCase):
         self.sh(f"kvctl revert --prefix app/ --at {intact} --yes")
         self.assertEqual(self.sh("kvctl get --prefix app/ --print-value-only").split(), ["one", "two", "three"])
 
+    def test_each_option_of_get_gives_the_same_after_a_compaction(self):
+        self.start()
+        self.sh("for key in a b c d b a; do kvctl put $key $((9 - ++count)); done; kvctl del c; kvctl put b later")
+        options = [f"--{bound}-{kind}-rev 4" for bound in ("min", "max") for kind in ("create", "mod")]
+        options += ["--sort-by value --keys-only", "--sort-by version --limit 2 --order descend", "--count-only"]
+        script = "; ".join(f"kvctl get --from-key a --rev 7 {each}; echo ---" for each in options)
+        before = self.sh(script)
+        self.assertEqual(len(set(before.split("---\n"))), len(options) + 1, before)
+        self.compact()
+        self.assertEqual(self.sh(script), before)
+
     def test_a_crash_right_after_a_compaction_leaves_no_gap(self):
         self.start()
         self.sh("kvctl put a old; kvctl put a new; kvctl compact 3; kvctl put b stores-the-commit-index")
