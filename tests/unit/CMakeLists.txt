@@ -1,8 +1,9 @@
-# One program per folder of src, so that each is proved to link without what stands above it.
 # Optimized, since tests let it run for simulated minutes.
 add_library(fake_ports STATIC node/fake_ports.cc)
 target_link_libraries(fake_ports PUBLIC kvbus_node GTest::gtest)
 target_include_directories(fake_ports PUBLIC ${PROJECT_SOURCE_DIR}/tests)
+
+# One program per folder of src, so that each is proved to link without what stands above it.
 set(unit_node_bed fake_ports)
 set(unit_raft_bed raft_memory_disk)  # tests/scenario
 set(unit_etcd_http_bed kvbus_base)

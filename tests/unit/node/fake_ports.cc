@@ -18,9 +18,6 @@ std::vector<Item> take_all(std::deque<Item>& queue) {
     return all;
 }
 
-}  // namespace
-namespace {
-
 // Up to `through`, which the log holds.
 void drop(FakeDisk::Log& log, Index through) {
     if (through <= log.start.index) return;
