@@ -15,7 +15,7 @@ find_package(GTest REQUIRED)
 include(GoogleTest)
 
 # The parts in the order of what they stand on. Each is a label of ctest, and tests_PART builds its programs.
-set(parts unit scenario oracle linearizability model sim cost storage bus admin etcd system lab examples install tooling)
+set(parts unit scenario oracle linearizability model sim cost storage bus admin etcd kvctl system lab examples install tooling)
 # Some tests have a longer label, since they belong to another shard (tools/testing/shards.sh).
 foreach(part ${parts} threads sim-self system-core system-slow system-memory system-upgrade system-previous system-manual system-differential system-packaging install-embedded)
   add_custom_target(tests_${part})

@@ -13,7 +13,7 @@ shard() {
 
 shard core default 'unit scenario storage bus admin etcd system-core' \
     'unit, scenario, storage and bus tests; kvd and kvbus-etcd with crashes, stops and restores'
-shard system ci 'system cost tooling' 'the other quick system tests'
+shard system ci 'system kvctl cost tooling' 'the other quick system tests'
 shard simulator ci 'sim oracle linearizability' 'the simulator on fixed seeds, the reference model and the history checker'
 shard upgrade ci 'system-upgrade' 'rolling upgrades from the oldest release, and of kvbus-etcd from the last one'
 shard asan_member ci '' 'whole members of kvbus-etcd under AddressSanitizer'

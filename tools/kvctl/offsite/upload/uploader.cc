@@ -33,12 +33,12 @@ bool have_same_keys(std::uint64_t uploader, std::uint64_t other) {
     return ((uploader ^ other) & ~random_id_bits) == 0;
 }
 
+}  // namespace
+
 std::size_t next_part_bytes(std::size_t part_bytes, Duration sent_in) {
     if (sent_in > part_time_wanted) return std::max(part_bytes / 2, part_bytes_min);
     return sent_in < part_time_wanted / 2 ? std::min(part_bytes * 2, part_bytes_max) : part_bytes;
 }
-
-}  // namespace
 
 std::uint64_t new_uploader_id(std::span<const age::Recipient> recipients) {
     std::uint64_t keys_hash = 0;  // A sum, since the order of the keys does not matter.
@@ -48,13 +48,13 @@ std::uint64_t new_uploader_id(std::span<const age::Recipient> recipients) {
 }
 
 Uploader::Uploader(Client& client, Endpoints endpoints, const UploadOptions& options, ClusterId cluster,
-                   std::uint64_t founding)
+                   std::uint64_t founding, const OpenStore& open)
     : client_(client),
       endpoints_(std::move(endpoints)),
       options_(options),
       cluster_(cluster),
       founding_(founding) {
-    Result<std::shared_ptr<Store>> store = open_store(options.url, [this] { return is_stopping_.load(); });
+    Result<std::shared_ptr<Store>> store = open(options.url, [this] { return is_stopping_.load(); });
     if (!store) {
         fatal_ = store.error();
         return;

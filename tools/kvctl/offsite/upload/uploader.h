@@ -38,12 +38,16 @@ struct UploadOptions {
 // objects show whether an uploader with these keys can continue their chain.
 [[nodiscard]] std::uint64_t new_uploader_id(std::span<const age::Recipient> recipients);
 
+// The size of the next part of a base, by the time that the last one took.
+[[nodiscard]] std::size_t next_part_bytes(std::size_t part_bytes, Duration sent_in);
+
 class Uploader {
   public:
     // The client outlives it. `endpoints` returns those of all members with data.
     using Endpoints = std::function<std::vector<std::string>()>;
+    using OpenStore = std::function<decltype(open_store)>;
     Uploader(Client& client, Endpoints endpoints, const UploadOptions& options, ClusterId cluster,
-             std::uint64_t founding);
+             std::uint64_t founding, const OpenStore& open = open_store);
     ~Uploader();  // Abandons what is in flight.
 
     struct Standing {
