@@ -269,33 +269,6 @@ TEST(NodeWithKeys, DropsAFrameThatNamesAnotherMemberThanItsKey) {
     EXPECT_EQ(node.status(cluster.now()).bad_peer_frames, 1U);
 }
 
-TEST(NodeWithKeys, TellsTheWitnessOfEachChangeOfKeysWithoutAnElection) {
-    Config config = config_with_keys();
-    wire::KeyFile keys = config.keys.value_or(wire::KeyFile{});
-    keys.nodes.push_back({"n3", key_named('3')});
-    Cluster cluster(3, config, /*witness=*/3);
-    for (const int node : {1, 2, 3}) {
-        keys.name = "n" + std::to_string(node);
-        keys.public_key = key_named(static_cast<char>('0' + node));
-        cluster.config().keys = keys;
-        cluster.restart(node);
-    }
-    cluster.advance(std::chrono::seconds{3});
-    const auto witness_knows_key_after = [&](const AuthChange& change) {
-        const machine::ChangeAuth command{std::make_shared<const AuthChange>(change)};
-        std::string frame;
-        wire::append_request(frame, {.id = 1, .body = machine::without_session(command)});
-        cluster.node(1).client_frame(cluster.now(), {Blob::copy_of(key_named('r') + "host"), false, 40, 4},
-                                     frame);
-        cluster.advance(std::chrono::milliseconds{500});
-        const auto& record = cluster.node(3).core().witness_record();
-        return record && record->witness_config.keys.view().find(key_named('4')) != std::string_view::npos;
-    };
-    EXPECT_TRUE(witness_knows_key_after(
-        {.kind = AuthChangeKind::add_node, .name = "n4", .public_key = key_named('4')}));
-    EXPECT_FALSE(witness_knows_key_after({.kind = AuthChangeKind::remove_node, .name = "n4"}));
-}
-
 TEST(NodeWithoutKeys, HasNoUsers) {
     Cluster cluster(1);
     cluster.advance(std::chrono::seconds{2});

@@ -81,5 +81,13 @@ TEST_F(DatabasePieces, DoNotStarveTheSnapshotsThatTrimTheLog) {
     EXPECT_GT(status(1).snapshot_index, 100U);
 }
 
+TEST_F(DatabasePieces, EachReadKeepsTheFileForTwoMoreMinutes) {
+    const wire::DatabasePiece piece = first_piece(1, {.file = 7});
+    for (int round = 0; round < 2; ++round) {
+        cluster.advance(std::chrono::seconds{119});
+        EXPECT_TRUE(ask(1, {7, piece.bytes.size()}).ok());
+    }
+}
+
 }  // namespace
 }  // namespace kvbus::node::testing

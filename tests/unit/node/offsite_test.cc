@@ -124,5 +124,55 @@ TEST_F(Offsite, AMemberKnowsOnlyAFewCopies) {
     EXPECT_TRUE(report(wire::offsite_copies_max));
 }
 
+TEST_F(Offsite, APieceHasOneEpochWhichIncludesTheNoOpsBeforeIt) {
+    wire::LogPlace place{Index{status(1).applied},
+                         wire::newest_epoch_of(cluster.node(1).core().membership()).id};
+    const wire::LogPlace start = place;
+    write(2);
+    const Index last_write{status(1).applied};
+    for (const int node : {1, 2, 3})
+        cluster.restart(node);
+    cluster.advance(3s);
+    write(1);
+    const std::uint64_t newest = wire::newest_epoch_of(cluster.node(1).core().membership()).id;
+    ASSERT_NE(newest, start.epoch);
+
+    const wire::LogPiece first = *ask<wire::LogPiece>(1, wire::LogRequest{start});
+    EXPECT_EQ(first.epoch, start.epoch);
+    EXPECT_FALSE(first.is_complete);
+    place.index = start.index + first.entries.size();
+    EXPECT_EQ(place.index, last_write);
+    EXPECT_EQ(ask<wire::LogPiece>(1, wire::LogRequest{{place.index, newest}}).error().code, Code::compacted);
+    const wire::LogPiece second = *ask<wire::LogPiece>(1, wire::LogRequest{place});
+    EXPECT_EQ(second.epoch, newest);
+    EXPECT_EQ(second.founding, first.founding);
+    EXPECT_TRUE(second.is_complete);
+    EXPECT_EQ(second.entries.at(0).type, raft::EntryType::no_op);
+}
+
+TEST_F(Offsite, APieceSaysHowLongTheStateHasNotChanged) {
+    write(1);
+    cluster.advance(3s);
+    EXPECT_NEAR(static_cast<double>(ask<wire::LogPiece>(2, wire::LogRequest{})->idle.count()), 3000, 100);
+}
+
+TEST_F(Offsite, ReadersOfTheDiskAreFewAndEachGetsItsOwnEntries) {
+    const wire::LogPlace start{Index{status(1).applied},
+                               wire::newest_epoch_of(cluster.node(1).core().membership()).id};
+    write(12);
+    cluster.disk(1).held = true;
+    for (std::uint64_t reader = 0; reader <= 16; ++reader)
+        cluster.request(1, "reader",
+                        {.id = reader, .body = wire::LogRequest{{start.index + reader % 2, start.epoch}}});
+    cluster.advance(10ms);
+    EXPECT_EQ(error_in(cluster.replies(1, "reader")).code, Code::overloaded);
+    cluster.disk(1).held = false;
+    cluster.advance(10ms);
+    const std::vector<wire::Reply> replies = cluster.replies(1, "reader");
+    ASSERT_EQ(replies.size(), 16U);
+    for (const wire::Reply& reply : replies)
+        EXPECT_EQ(std::get<wire::LogPiece>(reply.body).entries.size(), 12 - reply.head.id % 2);
+}
+
 }  // namespace
 }  // namespace kvbus::node::testing

@@ -271,5 +271,26 @@ TEST_F(WithWitness, AFollowerIsNotTakenForSilentBehindALargeWriteThatItForwards)
     EXPECT_EQ(status(1).witness_stands_in, 1U);
 }
 
+TEST_F(WithWitness, AFollowerThatIsAskedForATransferToItTakesOver) {
+    cluster.request(2, "drain", {.id = 1, .body = MemberChange{MemberChangeKind::lead, NodeId{3}}});
+    cluster.advance(1s);
+    EXPECT_EQ(error_in(cluster.replies(2, "drain")).code, Code::ok);
+    EXPECT_EQ(status(2).role, "leader");
+}
+
+TEST(NewWitness, WaitsForItsLevel) {
+    Cluster cluster(2,
+                    Config{.founding_id = 1, .held_level = machine::Level{machine::level_witness.value - 1}});
+    cluster.elect(1);
+    cluster.advance(2s);
+    const MemberChange change{MemberChangeKind::add_witness, NodeId{3}, {}, "n3", "tcp://n3:4371"};
+    for (const int node : {1, 2}) {
+        cluster.request(node, "admin", {.id = 1, .body = change});
+        cluster.advance(10ms);
+        EXPECT_THAT(error_in(cluster.replies(node, "admin")).message,
+                    HasSubstr("a witness needs cluster level"));
+    }
+}
+
 }  // namespace
 }  // namespace kvbus::node::testing
