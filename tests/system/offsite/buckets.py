@@ -40,6 +40,7 @@ class SpoilingProxy:
 
     def __init__(self, case, server_port, seed=1):
         self.share, self.is_away, self.denies_deletes = 0.0, False, False
+        self.is_empty = False  # Every request gets an empty list, and the server none.
         self.stalls = set()  # The next request for an object by each of these methods gets no reply.
         self.requests = []  # (method, path, bytes)
         dice, proxy = random.Random(seed), self
@@ -76,6 +77,8 @@ class SpoilingProxy:
                 fault = dice.choice(["refuse", "delay", "lose reply", "cut", "repeat"]) if dice.random() < proxy.share else ""
                 if proxy.is_away or fault == "refuse":
                     return self.reply(503, b"<Error><Code>SlowDown</Code></Error>")
+                if proxy.is_empty:
+                    return self.reply(200, b"<ListBucketResult></ListBucketResult>")
                 if proxy.denies_deletes and self.command == "DELETE":
                     return self.reply(403, b"<Error><Code>AccessDenied</Code></Error>")
                 time.sleep(0.3 if fault == "delay" else 0)
