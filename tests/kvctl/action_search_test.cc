@@ -39,6 +39,7 @@ class ActionSearch : public testing::Test {
     }
     static std::vector<std::string> names_in(const std::vector<Action>& actions) {
         std::vector<std::string> names;
+        names.reserve(actions.size());
         for (const Action& action : actions)
             names.push_back(names_in(action));
         return names;

@@ -75,6 +75,7 @@ class OldStates : public testing::Test {
     // Expects that each read gives the same from memory, from both and from the disk alone.
     void expect_alike(const std::vector<std::function<std::string()>>& reads, Revision last) {
         std::vector<std::string> expected;
+        expected.reserve(reads.size());
         for (const auto& read : reads)
             expected.push_back(read());
         for (const Revision through : {Revision{last.value / 2}, last}) {

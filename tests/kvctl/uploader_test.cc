@@ -136,7 +136,7 @@ class Uploads : public testing::Test {
     }
 
     // The nodes with these numbers refuse to continue the log from a place up to `through`.
-    void refuse_log(Code code, std::set<int> refusing = {1, 2, 3}, Index through = Index{UINT64_MAX}) {
+    void refuse_log(Code code, const std::set<int>& refusing = {1, 2, 3}, Index through = Index{UINT64_MAX}) {
         nodes.intercept([=, this](int node, const wire::Request& request) -> std::optional<Error> {
             const auto* read = std::get_if<wire::LogRequest>(&request.body);
             if (read == nullptr || !refusing.contains(node) || read->after.index > through) return {};

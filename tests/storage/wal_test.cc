@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <set>
 #include <span>
@@ -21,6 +22,7 @@
 #include "storage/wal/log_file.h"
 #include "storage/wal/sectors.h"
 #include "storage/wal/segments.h"
+#include "storage/wal/torn_end.h"
 
 namespace kvbus::storage {
 namespace {
@@ -218,6 +220,8 @@ TEST_F(WalTest, RandomHistoriesAgreeWithAList) {
 TEST_F(WalTest, APurgeRemovesTheEarlierEntriesAndKeepsTheLaterOnes) {
     upgrade();
     write(3, 100);
+    const fs::path torn_end = dir_.data() / (std::string(cut_copy_prefix) + "000001.wal.512");
+    std::ofstream(torn_end) << "an erased value";
     ASSERT_TRUE(opened_->store->begin_purge().ok());
     write(3, 100);
     publish(6, 0);
@@ -228,6 +232,7 @@ TEST_F(WalTest, APurgeRemovesTheEarlierEntriesAndKeepsTheLaterOnes) {
     ASSERT_TRUE(purged.ok() && purged->is_complete);
     EXPECT_EQ(purged->log_start.index, Index{3});
     EXPECT_EQ(files(".wal", log_.at(2).data.view()).size(), 0);
+    EXPECT_FALSE(fs::exists(torn_end));
     reopen();
     expect_log_from(4);
 }

@@ -8,7 +8,7 @@ from pathlib import Path
 import msgpack
 
 from etcd_api.fixture import EtcdCase, Http2, b64, revision_of
-from harness.cluster import PATIENCE
+from harness.cluster import PATIENCE, wait_for
 
 
 class Inputs(EtcdCase):
@@ -89,3 +89,19 @@ class Inputs(EtcdCase):
             connection.sendall(b"\x01\x01x" * 20_000)
             self.assertEqual(replies.read(1), b"")
         self.put("k", "v")
+
+
+class SeparateGateway(EtcdCase):
+    has_kvetcd = True
+
+    def test_it_logs_in_the_format_and_at_the_level_that_it_is_given(self):
+        self.serve()
+
+        def lines_of_a_run(*flags):
+            self.stop("n1.etcd")
+            before = self.log_length("n1.etcd")
+            self.spawn("n1.etcd", [self.kvd.with_name("kvetcd"), "--config", "n1/kvd.toml", *flags], is_member=True)
+            wait_for(lambda: isinstance(self.client().attempt("Status", 1), dict), self.logs)
+            return self.log("n1.etcd")[before:].splitlines()
+        self.assertEqual(lines_of_a_run("--log-level=error"), [])
+        self.assertIn("info", [json.loads(line)["level"] for line in lines_of_a_run("--log-format=json")])

@@ -130,11 +130,11 @@ TEST_F(SessionOverload, AShedWriteHoldsBackFurtherWrites) {
 }
 
 TEST_F(SessionOverload, AFullSessionKeepsOnlyASecondOfWrites) {
-    EXPECT_GT(shed_after([this] {
-                  for (int count = 0; count < 6; ++count)
-                      get("k");
-              }),
-              10U);
+    const std::size_t shed = shed_after([this] {
+        for (int count = 0; count < 6; ++count)
+            get("k");
+    });
+    EXPECT_THAT(25 - shed, testing::AllOf(testing::Ge(9U), testing::Le(14U)));
 }
 
 // The node takes ten writes a second, and refuses only one, when 40 wait there. The program offers thirty.

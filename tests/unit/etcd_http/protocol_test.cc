@@ -136,6 +136,19 @@ TEST(Http1, JoinsWritesIntoAChunkAndClosesWithinOneToAbort) {
     EXPECT_TRUE(peer.protocol->is_over());
 }
 
+TEST(Http1, SendsNoChunksToAClientOfVersion10) {
+    Peer peer(make_http1);
+    EXPECT_EQ(peer.send("GET /later HTTP/1.0\r\n\r\n"), "");
+    Responder& response = *peer.requests.at(0)->responder;
+    response.begin(Content::json);
+    response.join_writes(3);
+    for (const char* piece : {"a", "bc", "d"})
+        response.write(piece);
+    response.end({});
+    EXPECT_THAT(peer.send(""), testing::AllOf(Not(HasSubstr("chunked")), testing::EndsWith("\r\n\r\nabcd")));
+    EXPECT_TRUE(peer.protocol->is_over());
+}
+
 TEST(Http1, StopsReadingForAReceiverThatIsFull) {
     Peer peer(make_http1);
     EXPECT_EQ(peer.send("POST /full HTTP/1.1\r\nContent-Length: 999999\r\n\r\n" + std::string(70'000, 'x')),

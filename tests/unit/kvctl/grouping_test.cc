@@ -253,6 +253,7 @@ TEST_F(Grouping, ATeardownHasOnlyRemovals) {
                ops_deletion = deleted("namespaces/ops").after(4s);
     EXPECT_EQ(sizes({first_deletion, shop_deletion.after(5000ms)}), "2");
     EXPECT_EQ(sizes({first_deletion, shop_deletion.after(5001ms)}), "1 1");
+    EXPECT_EQ(sizes({first_deletion, second_deletion.after(2s), shop_deletion.after(5s)}), "3");
     EXPECT_EQ(sizes({first_deletion, deleted("carts/shop/c").after(4s)}), "1 1");
     EXPECT_EQ(sizes({first_deletion, dependent, shop_deletion.after(4s)}), "2+1");
     EXPECT_EQ(sizes({first_deletion, shop_deletion.after(4s), dependent}), "2+1");

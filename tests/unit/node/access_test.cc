@@ -184,5 +184,30 @@ TEST_F(AccessMatrix, GrantingALeaseGivesNoRightToTheKeysOfOthers) {
     EXPECT_EQ(write('o', machine::LeaseRevoke{guarded_lease}), Code::ok);
 }
 
+// The check at intake cannot know of a revocation that the member has not applied yet.
+TEST(FollowerWithUsers, ServesNoLinearizableReadByARoleThatWasRevokedBefore) {
+    Cluster cluster(3, config_with_keys());
+    for (const int node : {1, 2, 3})
+        restart_with(cluster, node, keys_of_three_nodes());
+    cluster.advance(std::chrono::seconds{3});
+    const int leader = static_cast<int>(cluster.node(1).core().role().leader.value),
+              follower = leader % 3 + 1;
+    const auto change = [&](const AuthChange& given) { change_as_root(cluster, leader, given); };
+    change({.kind = AuthChangeKind::add_user, .name = "alice", .public_key = key_named('a')});
+    for (const wire::RequestBody& read : std::vector<wire::RequestBody>{
+             wire::LogRequest{}, wire::SnapshotRequest{}, wire::DatabaseRequest{.file = 1},
+             wire::RangeRequest{{"k"}}, wire::UsageRequest{}}) {
+        change({.kind = AuthChangeKind::grant_role, .name = "alice", .role = "root"});
+        cluster.cut(follower);
+        change({.kind = AuthChangeKind::revoke_role, .name = "alice", .role = "root"});
+        send_with_key(cluster, follower, 'a', read);
+        const std::string address = key_named('a') + "host";
+        ASSERT_THAT(cluster.replies(follower, address), ::testing::IsEmpty());
+        cluster.heal();
+        cluster.advance(std::chrono::seconds{1});
+        EXPECT_EQ(error_in(cluster.replies(follower, address)).code, Code::permission_denied) << read.index();
+    }
+}
+
 }  // namespace
 }  // namespace kvbus::node::testing

@@ -1,4 +1,4 @@
-// One node with keys and users.
+// Nodes with keys and users.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -33,6 +33,36 @@ inline Config config_with_keys(std::vector<std::string>* audited = nullptr) {
     return config;
 }
 
+inline wire::KeyFile keys_of_three_nodes() {
+    wire::KeyFile keys = config_with_keys().keys.value_or(wire::KeyFile{});
+    keys.nodes.push_back({"n3", key_named('3')});
+    return keys;
+}
+
+// Makes the file that node's own.
+inline void restart_with(Cluster& cluster, int node, wire::KeyFile keys) {
+    keys.name = "n" + std::to_string(node);
+    keys.public_key = key_named(static_cast<char>('0' + node));
+    cluster.config().keys = std::move(keys);
+    cluster.restart(node);
+}
+
+inline void send_with_key(Cluster& cluster, int node, char who, const wire::RequestBody& body,
+                          const wire::Bearer& bearer = {}) {
+    std::string frame;
+    if (!bearer.token.empty() || !bearer.host.empty()) wire::append_request(frame, {.body = bearer});
+    wire::append_request(frame, {.id = 1, .body = body});
+    cluster.node(node).client_frame(cluster.now(), {Blob::copy_of(key_named(who) + "host"), false, 40, 4},
+                                    frame);
+}
+
+inline void change_as_root(Cluster& cluster, int node, const AuthChange& change) {
+    const machine::ChangeAuth command{std::make_shared<const AuthChange>(change)};
+    send_with_key(cluster, node, 'r', machine::without_session(command));
+    cluster.advance(std::chrono::milliseconds{100});
+    EXPECT_EQ(error_in(cluster.replies(node, key_named('r') + "host")).message, "");
+}
+
 // Root has the key r. Alice (a) and Bob (b) may read and write "app/".
 class NodeWithUsers : public ::testing::Test {
   protected:
@@ -50,11 +80,7 @@ class NodeWithUsers : public ::testing::Test {
     }
 
     void send(char who, const wire::RequestBody& body, const wire::Bearer& bearer = {}) {
-        std::string frame;
-        if (!bearer.token.empty() || !bearer.host.empty()) wire::append_request(frame, {.body = bearer});
-        wire::append_request(frame, {.id = 1, .body = body});
-        cluster_.node(1).client_frame(cluster_.now(), {Blob::copy_of(key_named(who) + "host"), false, 40, 4},
-                                      frame);
+        send_with_key(cluster_, 1, who, body, bearer);
     }
     std::vector<wire::Reply> replies_to(char who) {
         cluster_.settle();

@@ -9,24 +9,14 @@ using namespace std::chrono_literals;
 class WitnessWithKeys : public ::testing::Test {
   protected:
     WitnessWithKeys() {
-        keys.nodes.push_back({"n3", key_named('3')});
         for (const int node : {1, 2, 3})
             restart(node);
     }
 
-    void restart(int node) {
-        keys.name = "n" + std::to_string(node);
-        keys.public_key = key_named(static_cast<char>('0' + node));
-        cluster.config().keys = keys;
-        cluster.restart(node);
-    }
+    void restart(int node) { restart_with(cluster, node, keys); }
     void change(const AuthChange& change) {
-        const machine::ChangeAuth command{std::make_shared<const AuthChange>(change)};
-        std::string frame;
-        wire::append_request(frame, {.id = 1, .body = machine::without_session(command)});
-        cluster.node(1).client_frame(cluster.now(), {Blob::copy_of(key_named('r') + "host"), false, 40, 4},
-                                     frame);
-        cluster.advance(500ms);
+        change_as_root(cluster, 1, change);
+        cluster.advance(400ms);
     }
     void add_fourth_key() {
         cluster.advance(3s);
@@ -36,7 +26,7 @@ class WitnessWithKeys : public ::testing::Test {
         return cluster.node(3).admission(port, key_named(key));
     }
 
-    wire::KeyFile keys = config_with_keys().keys.value_or(wire::KeyFile{});
+    wire::KeyFile keys = keys_of_three_nodes();
     Cluster cluster{3, config_with_keys(), 3};
 };
 

@@ -45,6 +45,10 @@ TEST(Memberships, FollowTheLog) {
     memberships.appended(naming(1, 7, {{one, two}}));
     EXPECT_THAT(memberships.latest().outgoing, IsEmpty());
     EXPECT_EQ(memberships.latest_index(), Index{7});
+    EXPECT_THAT(memberships.as_of(Index{4}).voters, ElementsAre(one));
+    for (const std::uint64_t joint : {5, 6})
+        EXPECT_THAT(memberships.as_of(Index{joint}).outgoing, ElementsAre(one));
+    EXPECT_EQ(memberships.as_of(Index{7}), memberships.latest());
 
     memberships.truncated_from(Index{6});
     EXPECT_THAT(memberships.latest().outgoing, ElementsAre(one));
