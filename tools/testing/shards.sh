@@ -59,7 +59,6 @@ release_tests() {
     run_ctest build -L "$(any_of "${labels[@]}")"
 }
 
-shard_system() { release_tests system "${packages_of_system_tests[@]}"; }
 shard_simulator() { release_tests simulator; }
 shard_packaging() { release_tests packaging "${packages_to_bundle[@]}" git lintian man-db abigail-tools systemd; }
 shard_upgrade() { release_tests upgrade "${packages_of_older_release[@]}" "${packages_of_system_tests[@]}"; }
@@ -74,6 +73,7 @@ shard_memory() { release_tests memory; }
 
 # These tests wait for much of their time, so more run at once than there are cores.
 shard_core() { KVBUS_TEST_JOBS=${KVBUS_TEST_JOBS:-$((2 * $(nproc)))} release_tests core; }
+shard_system() { KVBUS_TEST_JOBS=${KVBUS_TEST_JOBS:-$((3 * $(nproc) / 2))} release_tests system "${packages_of_system_tests[@]}"; }
 shard_conditions() {
     tools/comparison/prepare disks
     KVBUS_TEST_JOBS=${KVBUS_TEST_JOBS:-8} release_tests conditions "${packages_of_system_tests[@]}"
