@@ -99,7 +99,9 @@ TEST_F(Database, HasOneMomentThroughWritesCompactionsAndDefragmentation) {
             while (!writer.prepare(1 + random.below(5)))
                 change(random);
             while (file.size() < writer.size()) {
-                file += writer.next(1);
+                const std::string piece(writer.next(1));
+                ASSERT_FALSE(piece.empty()) << "the file ends before its size";
+                file += piece;
                 for (int step = 0; step < 20; ++step)
                     change(random);
             }
