@@ -8,7 +8,7 @@ target_include_directories(storage_child PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 
 kvbus_test(storage_tests
   SOURCES archive_test.cc ../child_process.cc crash_test.cc crc32c_test.cc data_dir_test.cc disk_snapshot_test.cc disk_thread_test.cc full_disk_test.cc log_damage_test.cc mark_test.cc
-          log_store_test.cc power_cut_test.cc reserve_test.cc restore_test.cc snapshot_damage_test.cc snapshot_script.cc snapshot_support.cc snapshot_test.cc spare_table_test.cc support.cc sync_gate.cc wal_test.cc write_script.cc format_test.cc history_files_test.cc history_test.cc history_rewrite_test.cc
+          log_store_test.cc power_cut_test.cc reserve_test.cc restore_test.cc snapshot_damage_test.cc snapshot_script.cc snapshot_support.cc snapshot_test.cc spare_table_test.cc support.cc sync_gate.cc wal_end_test.cc wal_test.cc write_script.cc format_test.cc history_files_test.cc history_test.cc history_rewrite_test.cc
   LINKS kvbus_spawn kvbus_storage RocksDB::rocksdb-shared fmt::fmt THREADS)
 target_compile_definitions(storage_tests PRIVATE STORAGE_CHILD="$<TARGET_FILE:storage_child>")
 add_dependencies(storage_tests storage_child)

@@ -28,8 +28,18 @@ constexpr std::uint32_t add_byte(std::uint32_t crc, unsigned char byte) {
     return crc_table[(crc ^ byte) & 0xff] ^ (crc >> 8);
 }
 
+// Whether a sector, or the part of it that lies between `begin` and `end`, reads as zeros.
+bool has_zero_sector(std::string_view wal, std::size_t begin, std::size_t end, std::size_t sector) {
+    for (std::size_t from = begin; from < end;) {
+        const std::size_t to = std::min(end, from - from % sector + sector);
+        if (wal.substr(from, to - from).find_first_not_of('\0') == std::string_view::npos) return true;
+        from = to;
+    }
+    return false;
+}
+
 // Returns the offset of the first invalid record, or else of the last one. Checksums are optional.
-std::size_t last_begin(std::string_view wal, bool by_checksums) {
+std::size_t last_begin(std::string_view wal, std::size_t sector, bool by_checksums) {
     std::size_t begin = 0;
     bool is_open = false;
     for (std::size_t at = 0; at < wal.size();) {
@@ -42,21 +52,13 @@ std::size_t last_begin(std::string_view wal, bool by_checksums) {
         const Fragment fragment(wal, at);
         const bool fits = is_open ? fragment.continues_record() : fragment.begins_record();
         if (!fits || fragment.end > std::min(end_of_block(at), wal.size())) break;
-        if (by_checksums && !fragment.has_valid_checksum()) break;
+        // A header across two sectors can lose its length and keep its type, and then leads into the data.
+        const bool is_suspect = by_checksums || has_zero_sector(wal, at, at + header_bytes, sector);
+        if (is_suspect && !fragment.has_valid_checksum()) break;
         is_open = !fragment.ends_record();
         at = fragment.end;
     }
     return begin;
-}
-
-// Whether a sector, or the part of it that lies between `begin` and `end`, reads as zeros.
-bool has_zero_sector(std::string_view wal, std::size_t begin, std::size_t end, std::size_t sector) {
-    for (std::size_t from = begin; from < end;) {
-        const std::size_t to = std::min(end, from - from % sector + sector);
-        if (wal.substr(from, to - from).find_first_not_of('\0') == std::string_view::npos) return true;
-        from = to;
-    }
-    return false;
 }
 
 // What a flipped bit changes in a checksum follows from its distance from the end alone.
@@ -130,17 +132,17 @@ bool has_later_record(std::string_view wal, std::size_t begin, std::uint64_t dur
 }  // namespace
 
 WalEnd end_of_wal(std::string_view wal, std::uint64_t durable, std::size_t sector) {
-    WalEnd end{.begin = last_begin(wal, false)};
+    WalEnd end{.begin = last_begin(wal, sector, false)};
     end.last = judge(wal, end.begin, sector);
     if (end.last != LastRecord::torn) return end;
-    const bool is_whole_before = last_begin(wal, true) == end.begin;
+    const bool is_whole_before = last_begin(wal, sector, true) == end.begin;
     if (!is_whole_before || has_later_record(wal, end.begin, durable)) end.last = LastRecord::damaged;
     return end;
 }
 
 std::optional<std::size_t> torn_end_of_manifest(std::string_view manifest) {
     constexpr std::size_t synced_together_max = 16 << 10;  // An edit has some 200 bytes.
-    const std::size_t begin = last_begin(manifest, true);
+    const std::size_t begin = last_begin(manifest, sector_bytes, true);
     const LastRecord last = judge(manifest, begin, sector_bytes);
     if (last == LastRecord::whole || manifest.size() - begin > synced_together_max) return std::nullopt;
     if (last == LastRecord::torn) return begin;
