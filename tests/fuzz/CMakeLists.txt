@@ -24,7 +24,7 @@ kvbus_fuzzer(bolt LINKS kvbus_bolt kvbus_wire
 kvbus_fuzzer(json LINKS kvbus_etcd_http kvbus_etcd_messages nlohmann_json::nlohmann_json
   SOURCES src/config/go_duration.cc src/etcd/limits/request_shape.cc src/etcd/rpc/codec.cc src/etcd/rpc/errors.cc tools/kvctl/text/json_records.cc tools/kvctl/key_lines.cc
           tools/kvctl/parse_text.cc tools/kvctl/text_forms.cc tools/kvctl/text/text_input.cc tools/kvctl/input.cc tools/kvctl/go_duration.cc)
-set(decoding decoder descriptor_set difference json_conventions json_tree proto_text protobuf_tree schema_files tree)
+set(decoding built_in_schema decoder descriptor_set difference json_conventions json_tree proto_text protobuf_tree schema_files tree)
 list(TRANSFORM decoding REPLACE ".+" "tools/kvctl/values/\\0.cc")
 kvbus_fuzzer(values LINKS kvbus_bolt nlohmann_json::nlohmann_json
   SOURCES ${decoding} tools/kvctl/kubernetes/object.cc tools/kvctl/kubernetes/protobuf_fields.cc

@@ -30,7 +30,9 @@ Revision Erasures::through_of(std::string_view key) const {
         const auto after = std::ranges::upper_bound(list, prefix, {}, key_of);
         if (after == list.begin()) return through;
         const std::string_view nearest = key_of(*std::prev(after));
-        for (const Erasure& erasure : std::ranges::equal_range(list.begin(), after, nearest, {}, key_of))
+        // Clang 14, which builds the fuzzers, cannot compile the subrange that equal_range() returns.
+        const auto first = std::ranges::lower_bound(list.begin(), after, nearest, {}, key_of);
+        for (const Erasure& erasure : std::span(first, after))
             if (erasure.keys.contains(key)) through = std::max(through, erasure.through);
         if (nearest.empty()) return through;
         const auto common =
