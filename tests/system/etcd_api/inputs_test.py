@@ -96,12 +96,13 @@ class SeparateGateway(EtcdCase):
 
     def test_it_logs_in_the_format_and_at_the_level_that_it_is_given(self):
         self.serve()
+        self.stop("n1.etcd")
 
         def lines_of_a_run(*flags):
-            self.stop("n1.etcd")
             before = self.log_length("n1.etcd")
             self.spawn("n1.etcd", [self.kvd.with_name("kvetcd"), "--config", "n1/kvd.toml", *flags], is_member=True)
             wait_for(lambda: isinstance(self.client().attempt("Status", 1), dict), self.logs)
+            self.stop("n1.etcd")  # A thread of its own writes the log, so only the exit completes it.
             return self.log("n1.etcd")[before:].splitlines()
         self.assertEqual(lines_of_a_run("--log-level=error"), [])
         self.assertIn("info", [json.loads(line)["level"] for line in lines_of_a_run("--log-format=json")])
