@@ -74,6 +74,13 @@ struct WatchEntry {
         key_bytes.set(key_bytes_of(request));
     }
 
+    // A node has confirmed with its leader that no watch can begin at `from` yet. If this server has sent
+    // the revision before `from`, then the cluster has lost that revision, as when all members return to
+    // older disks, and the watch must not insist on it.
+    void note_future(Revision from) {
+        if (from.value <= sent_before.value + 1) sent_before = {};
+    }
+
     WatchId id;
     WatchState state = WatchState::starting;
     Notice notice = Notice::next_round;

@@ -203,6 +203,7 @@ class WatchStream final : public Handler {
     void take_refusal(WatchEntry& watch, Revision from, const Error& error) {
         const Revision wanted = revision_of(watch.request.start_revision());
         const bool is_compacted = error.code == Code::compacted;
+        if (error.code == Code::future_revision) watch.note_future(from);
         if (error.code == Code::future_revision || (is_compacted && !wanted)) return try_from(watch, {});
         // etcd lets a watch begin at the compacted revision itself.
         if (is_compacted && error.first_revision == wanted.value + 1 &&

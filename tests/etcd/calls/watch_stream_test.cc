@@ -134,6 +134,20 @@ TEST_F(WatchStreams, ANewWatchGetsNoWriteThatWasAcknowledgedBefore) {
     EXPECT_THAT(news(), ElementsAre("0 created 2", "0 events 3"));
 }
 
+// A separate kvetcd has outlived the rollback of all members to older disks.
+TEST_F(WatchStreams, AWatchBeginsAlthoughTheClusterHasLostARevisionThatWasSent) {
+    shared.note_revision_sent(Revision{2});
+    intercept = [this](wire::Request& /*request*/) -> std::optional<Error> {
+        if (sent<wire::WatchRequest>().size() < 20) return std::nullopt;
+        return Error{Code::invalid_argument, "the API repeats its request without end"};
+    };
+    create();
+    create_from(3);
+    EXPECT_THAT(news(), ElementsAre("0 created 1", "1 created 1"));
+    put("k", "2");
+    EXPECT_THAT(news(), ElementsAre("0 events 2"));
+}
+
 TEST_F(WatchStreams, AWatchOfAFutureRevisionIsSilentUntilThen) {
     create_from(4, true);
     ask_for_progress();
