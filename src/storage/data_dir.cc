@@ -1,5 +1,7 @@
 #include "storage/data_dir.h"
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <limits>
 #include <system_error>
@@ -22,6 +24,14 @@ namespace {
 void sync_holders(fs::path holder, const fs::path& oldest) {
     while (sync_directory(holder).ok() && holder != oldest)
         holder = holder.parent_path();
+}
+
+// README.md lists these files. The next snapshot frees their space, but not that of a backup or a log file
+// that an operator keeps beside them.
+bool is_log_or_snapshot(const fs::path& file) {
+    constexpr std::array extensions{".wal", ".log", ".sst", ".table", ".snapshot"};
+    const bool is_numbered = file.stem().native().find_first_not_of("0123456789abcdef") == std::string::npos;
+    return is_numbered && std::ranges::count(extensions, file.extension().native()) > 0;
 }
 
 }  // namespace
@@ -93,8 +103,7 @@ DiskFigures measure(const fs::path& dir) {
     while (!error && files != fs::directory_iterator{}) {
         struct stat file {};
         // RocksDB may delete a file under our eyes.
-        const bool counts = !files->path().filename().native().starts_with(reserve_name);
-        if (counts && stat(files->path().c_str(), &file) == 0)
+        if (is_log_or_snapshot(files->path()) && stat(files->path().c_str(), &file) == 0)
             figures.bytes += std::uint64_t(file.st_blocks) * 512;
         files.increment(error);
     }

@@ -29,8 +29,7 @@ struct FreeSpace {
 };
 
 struct DiskFigures {
-    std::uint64_t bytes = 0;  // that the files in the directory take, preallocated space included, but for
-                              // the reserve
+    std::uint64_t bytes = 0;  // that the log and the snapshots take, preallocated space included
     FreeSpace free;
 };
 

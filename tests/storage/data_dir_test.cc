@@ -192,5 +192,20 @@ TEST(DataDir, MustBeReachable) {
     EXPECT_EQ(error_of_opening(temp.data()).code, Code::io);
 }
 
+// Otherwise a file that fills the disk would silence kvctl doctor and the alert KvbusDiskNearlyFull.
+TEST(DataDirFigures, OnlyTheLogAndTheSnapshotsCountAsUsed) {
+    const TempDir dir;
+    const auto counts = [&](const char* name) {
+        const std::uint64_t before = measure(dir.path()).bytes;
+        std::ofstream(dir.path() / name) << std::string(10'000, 'x');
+        return measure(dir.path()).bytes > before;
+    };
+    for (const char* name :
+         {"000014.wal", "000009.log", "000054.sst", "671e99ceacdace97.table", "00c0ffee00c0ffee.snapshot"})
+        EXPECT_TRUE(counts(name)) << name;
+    for (const char* name : {"backup.snapshot", "kvd.log", "20270110.db", "filler"})
+        EXPECT_FALSE(counts(name)) << name;
+}
+
 }  // namespace
 }  // namespace kvbus::storage

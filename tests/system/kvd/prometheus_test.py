@@ -40,7 +40,7 @@ class Scraped(OperatedCase):
         self.in_background("kvbench mixed --read-percent 50 --keys 1000 --rate 2000 --seconds 900")
         panels, alerts = queries()
         # An alert's query is empty while all is well, so its value is asked for without the threshold.
-        asked = panels + [re.sub(r" (==|<|>) [\d.]+$", "", alert) for alert in alerts]
+        asked = panels + [re.sub(r" (==|<|>) [\w.]+$", "", alert) for alert in alerts]
         wait_for(lambda: all(map(self.query, asked)), lambda: [each for each in asked if not self.query(each)])
         print(f"{len(panels)} queries of the dashboard and {len(alerts)} of the alerts have data")
         self.assertEqual(self.firing(), set())
@@ -50,9 +50,10 @@ class Scraped(OperatedCase):
             wait_for(lambda: {(alert, self.http[name]) for alert, name in alerts} <= self.firing(), self.firing)
             print(f"{alerts} after {time.monotonic() - begun:.0f} s")
         self.delay_syncs("n1", 500)
-        self.sh("fallocate -l $(($(df -B1 --output=avail n3.data | tail -1) - 100 * 1024 * 1024)) n3.data/filler")
+        # That is less than SIZING.md plans, and more than the alarm NOSPACE needs.
+        self.sh("fallocate -l $(($(df -B1 --output=avail n3.data | tail -1) - 140 * 1024 * 1024)) n3.data/filler")
         raises(("KvbusSlowDisk", "n1"), ("KvbusDiskNearlyFull", "n3"))
-        self.assertEqual(len(self.firing()), 2)
+        self.assertEqual(self.firing(), {("KvbusSlowDisk", self.http["n1"]), ("KvbusDiskNearlyFull", self.http["n3"])})
         self.delay_syncs("n1", 0)
         self.nodes["n2"].kill()
         raises(("KvbusNodeDown", "n2"))
