@@ -18,8 +18,10 @@ void HealthTracker::update(const Observation& seen, Duration round_max) {
     const bool is_overdue = round_end_ && seen.now - round_began_ >= round_max;
     const bool has_ended = round_end_ && seen.match >= round_end_;
     if (is_overdue) {
-        const bool was_current = health_ == Health::current || health_ == Health::lagging;
-        health_ = was_current && !seen.needs_snapshot ? Health::lagging : Health::catching_up;
+        // A catch-up must not wait for a quick round: no round is shorter than one sync of the member,
+        // however slowly the writers go.
+        const bool has_what_it_missed = has_ended || health_ == Health::current || health_ == Health::lagging;
+        health_ = has_what_it_missed && !seen.needs_snapshot ? Health::lagging : Health::catching_up;
     } else if (has_ended) {
         health_ = Health::current;
     }

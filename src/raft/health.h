@@ -19,10 +19,10 @@ namespace kvbus::raft {
 enum class Health : std::uint8_t {
     unknown,      // The first round under this leader is in progress.
     current,      // The last round took less than an election timeout.
-    lagging,      // The member was current, and has become slower than the quorum.
+    lagging,      // The member has what it missed, but is slower than the quorum.
     failed,       // See above.
     returning,    // The first round after a failure is in progress.
-    catching_up,  // The first round, or one that needs a snapshot, has taken too long.
+    catching_up,  // The first round, or one that needs a snapshot, is taking too long.
 };
 
 // Detects a log that stands still.

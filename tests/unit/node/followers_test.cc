@@ -38,20 +38,24 @@ class SlowFourthMember : public ::testing::Test {
     }
 
     enum class SlowDisk : std::uint8_t {
-        late,    // Syncs take 150 ms each, so the member keeps up at a distance of 300 kB or more.
-        narrow,  // It stores ten writes a second, so the member falls behind.
+        late,       // Syncs take 150 ms each, so the member keeps up at a distance of 300 kB or more.
+        very_late,  // Syncs take 600 ms each, so no round is as short as an election timeout.
+        narrow,     // It stores ten writes a second, so the member falls behind.
     };
     // Returns the number of writes that were committed.
     std::uint64_t write_for(Duration time, SlowDisk slow) {
         const Revision before = cluster.node(1).machine().revision();
+        const std::uint64_t writes_per_sync = slow == SlowDisk::very_late ? 60
+                                              : slow == SlowDisk::late    ? 15
+                                                                          : 10;
         FakeDisk& disk = cluster.disk(4);
         if (!std::exchange(disk.held, true)) syncing_.reset();
         for (const Instant end = cluster.now() + time; cluster.now() < end; cluster.advance(10ms)) {
             cluster.request(1, "writer", put(++requests_, "key", std::string(20'000, 'v')));
-            if (requests_ % (slow == SlowDisk::late ? 15 : 10) != 0) continue;
+            if (requests_ % writes_per_sync != 0) continue;
             if (syncing_) cluster.node(4).persisted(cluster.now(), *std::exchange(syncing_, {}));
             if (disk.writes.empty()) continue;
-            syncing_ = slow == SlowDisk::late ? disk.writes.back().id : disk.writes.front().id;
+            syncing_ = slow == SlowDisk::narrow ? disk.writes.front().id : disk.writes.back().id;
             std::erase_if(disk.writes, [&](const raft::Write& write) { return write.id <= *syncing_; });
         }
         return cluster.node(1).machine().revision().value - before.value;
@@ -155,6 +159,15 @@ TEST_F(SlowFourthMemberBesideWitness, SetsThePaceOnlyWhileTheWitnessStandsIn) {
     const std::uint64_t paced = write_for(1s, SlowDisk::narrow);
     EXPECT_GE(paced, 10U);
     EXPECT_LE(paced, 25U);
+}
+
+TEST_F(SlowFourthMemberBesideWitness, SetsNoPaceByLongSyncsOnceItHasWhatItMissed) {
+    cluster.cut(4);
+    cluster.node(1).peer_lost(cluster.now(), NodeId{4});
+    (void)write_for(1s, SlowDisk::very_late);
+    cluster.heal();
+    (void)write_for(3s, SlowDisk::very_late);
+    EXPECT_EQ(write_for(2s, SlowDisk::very_late), 200U);
 }
 
 }  // namespace

@@ -43,7 +43,8 @@ TEST_F(Rounds, AMemberThatReturnsCatchesUpIfItsFirstRoundIsLong) {
     EXPECT_EQ(at_ms(6000, 5, 100), Health::returning);
     EXPECT_EQ(at_ms(6499, 50, 110), Health::returning);
     EXPECT_EQ(at_ms(6500, 50, 110), Health::catching_up);
-    EXPECT_EQ(at_ms(7000, 100, 120), Health::catching_up);
+    EXPECT_EQ(at_ms(6900, 99, 120), Health::catching_up);
+    EXPECT_EQ(at_ms(7000, 100, 120), Health::lagging);
     EXPECT_EQ(at_ms(7100, 120, 121), Health::current);
 }
 
@@ -72,6 +73,7 @@ TEST_F(Rounds, AMemberThatLagsIntoASnapshotCatchesUp) {
     EXPECT_EQ(at_ms(600, 5, 90), Health::lagging);
     seen.needs_snapshot = true;
     EXPECT_EQ(at_ms(700, 5, 90), Health::catching_up);
+    EXPECT_EQ(at_ms(800, 10, 90), Health::catching_up);  // The next snapshot is needed already.
 }
 
 }  // namespace
