@@ -47,6 +47,8 @@ Instant due_alone(const State& state, const Progress& follower) {
 bool send_now(State& state, Progress& follower) {
     const std::size_t sent_before = state.send.size();
     send_appends(state, follower);
+    // The follower's clients wait for the quorum, and need not wait for the follower's own disk as well.
+    if (state.now < follower.pace.suspended_until) send_commit_beyond_match(state, follower);
     if (lacks_round(state, follower) || lacks_commit(state, follower)) send_heartbeat(state, follower);
     Pace& pace = follower.pace;
     pace.has_waiting_news = false;

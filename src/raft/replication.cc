@@ -165,6 +165,13 @@ void send_appends(State& state, Progress& follower) {
     }
 }
 
+// A follower that has missed only the latest commit is about to acknowledge, and gets a heartbeat then.
+void send_commit_beyond_match(State& state, Progress& follower) {
+    const bool is_behind = follower.mode() == Mode::replicate && follower.match() < follower.sent_commit;
+    if (is_behind && std::min(state.commit, follower.sent_last.index) > follower.sent_commit)
+        send_append(state, follower, follower.sent_last, {});
+}
+
 // "If there exists an N such that N > commitIndex, a majority of matchIndex[i] >= N, and log[N].term ==
 // currentTerm: set commitIndex = N" (Figure 2; why the term matters: 5.4.2). The leader's own match is what
 // its own disk has.

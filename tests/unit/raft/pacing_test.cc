@@ -69,6 +69,26 @@ TEST_F(Pacing, AClusterWithLittleToDoSendsAllAtOnce) {
     }
 }
 
+TEST_F(Pacing, AFollowerWithASlowDiskLearnsAtOnceThatItsWriteIsCommitted) {
+    const auto appends_to_three_at_commit = [&] {
+        propose();
+        commit_with(two);
+        return leader_.sent<Append>(three);
+    };
+    leader_.suspend_pacing(three);
+    EXPECT_TRUE(appends_to_three_at_commit().empty()) << "the acknowledgement may be on its way";
+    const auto told = appends_to_three_at_commit();
+    ASSERT_EQ(told.size(), 1U);
+    EXPECT_EQ(told[0].body.commit, Index{last()});
+    EXPECT_EQ(told[0].body.previous.index, Index{last()});
+    EXPECT_TRUE(told[0].body.entries.empty());
+    leader_.pass(interval);
+    EXPECT_TRUE(leader_.sent<Append>(three).empty()) << "once is enough";
+
+    leader_.pass(milliseconds{50});
+    EXPECT_TRUE(appends_to_three_at_commit().empty()) << "no client waits there";
+}
+
 TEST_F(Pacing, AFollowerOutsideTheQuorumGetsManyEntriesInOneAppend) {
     use_up_burst();
     for (int i = 0; i < 5; ++i) {

@@ -85,6 +85,7 @@ class Subject {
     void link_is_busy(NodeId peer, std::uint64_t bytes) { core_.link_is_busy(peer, bytes); }
     void frame_announced(NodeId peer, std::uint64_t bytes) { core_.frame_announced(now_, peer, bytes); }
     void snapshot_part_sent(NodeId peer) { core_.snapshot_part_sent(now_, peer, 1); }
+    void suspend_pacing(NodeId peer) { core_.suspend_pacing(now_, peer); }
     void begin_to_stop() { core_.begin_to_stop(); }
     void release_witnesses() { core_.release_witnesses(); }
     [[nodiscard]] bool most_have_room() const { return core_.most_have_room(); }
