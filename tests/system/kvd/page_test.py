@@ -11,7 +11,7 @@ from kvd.fixture import SOURCE, OperatedCase
 sys.path.append(str(SOURCE / "tests/lab"))
 from browser import DESKTOP, PHONE, Browser
 
-LEADER = "return document.querySelector('td.leader')?.previousSibling.textContent"
+LEADER = "return document.querySelector('td.leader')?.previousSibling.firstChild.textContent"
 
 
 class Page(OperatedCase):
@@ -64,7 +64,8 @@ class Page(OperatedCase):
         self.driver.get(self.url)
         tree = self.driver.execute_cdp_cmd("Accessibility.getFullAXTree", {})["nodes"]
         named = [(node["role"]["value"], node.get("name", {}).get("value")) for node in tree if not node["ignored"]]
-        for expected in (("table", "Members"), ("rowheader", "n3"), ("cell", "leader"), ("link", "reload"), ("status", "")):
+        third = "n3 " + self.env["KVCTL_ENDPOINTS"].split(",")[2]
+        for expected in (("table", "Members"), ("rowheader", third), ("cell", "leader"), ("link", "reload"), ("status", "")):
             self.assertIn(expected, named)
         self.assertEqual(sum(role == "image" and "at most" in name for role, name in named), 3)
         self.assertNotIn("button", dict(named))

@@ -1,4 +1,7 @@
-"""The leader's syncs begin to take 500 ms, under as much load as the cluster takes."""
+"""The leader's syncs begin to take 500 ms, under as many writes as the cluster takes. The clients stay at that member.
+
+A sync stores up to 4 MiB, so that disk takes 8 MiB a second. The values are small enough for that, because a disk that is too slow
+for the load sets the writers' pace; catch_up/flood_test.py checks that."""
 import json
 import statistics
 
@@ -9,8 +12,8 @@ from kvd.fixture import OperatedCase
 class SlowDisk(OperatedCase):
     def test_leadership_moves_and_half_of_the_throughput_stays(self):
         self.operate()
-        load = "kvbench put --clients 256 --seconds 15 --warmup 0 --json"
-        self.sh("kvbench load")
+        load = "kvbench put --value-size 8 --clients 256 --seconds 15 --warmup 0 --json"
+        self.sh("kvbench load --value-size 8")
         shares = []
         for _ in range(3):
             usual = json.loads(self.sh(load + " --no-preload"))["ops_per_s"]

@@ -29,7 +29,7 @@ class Patroni(Databases, MigrationCase):
         leader, standby = self.roles()
         before = [self.identity_of(name) for name in (leader, standby)]
         logged = len(self.log(leader))
-        print(self.cut_over("--user root:secret", signal="TERM"))
+        print(self.cut_over("--user root:secret"))
         for _ in range(2 * TTL):  # a lease that nobody renewed would end meanwhile
             self.assertEqual(self.sql(leader, "insert into marks values (1)").returncode, 0)
             time.sleep(1)  # the rate of the load
