@@ -25,7 +25,7 @@ same_traces() {
 traces() { "${no_aslr[@]}" "$1/bin/kvsim" --seeds 1..100 | grep -o 'traces .*'; }
 
 shard_asan() {
-    sanitized_tests asan unit scenario linearizability oracle sim sim-self storage bus admin etcd
+    sanitized_tests asan unit scenario linearizability oracle sim sim-self storage bus admin etcd kvctl
     build_with_tests release kvsim
     run_command same_traces
 }
