@@ -112,7 +112,8 @@ Result<HttpReply> send(const HttpRequest& request, const std::string& ca_file,
                        const IsCancelled& is_cancelled) {
     static const Curl curl;
     if (!curl.is_ready) return invalid_input("a bucket needs libcurl.so.4; install the package libcurl4");
-    static HandlePool pool;
+    // Like the library, the pool lasts until the process ends, which closes the connections without waiting.
+    static HandlePool& pool = *new HandlePool;
     CURL* const handle = pool.take(curl);
     if (handle == nullptr) return Error{Code::unavailable, "libcurl has no memory"};
 
