@@ -1,4 +1,5 @@
 """Flips bits in the memory of a running member."""
+import contextlib
 import os
 from pathlib import Path
 
@@ -17,9 +18,10 @@ def flip_bit(pid, text):
         for span in (fields[0] for fields in mappings if fields[1] == "rw-p" and fields[4] == "0"):
             begin, end = (int(address, 16) for address in span.split("-"))
             for start in range(begin, end, PIECE_BYTES):
-                piece, at = os.pread(memory.fileno(), min(PIECE_BYTES + len(text) - 1, end - start), start), -1
-                while (at := piece.find(text, at + 1)) >= 0:
-                    flipped += os.pwrite(memory.fileno(), bytes([text[-1] ^ 1]), start + at + len(text) - 1)
+                with contextlib.suppress(OSError):  # The member runs on, and may have unmapped this piece by now.
+                    piece, at = os.pread(memory.fileno(), min(PIECE_BYTES + len(text) - 1, end - start), start), -1
+                    while (at := piece.find(text, at + 1)) >= 0:
+                        flipped += os.pwrite(memory.fileno(), bytes([text[-1] ^ 1]), start + at + len(text) - 1)
     return flipped
 
 
