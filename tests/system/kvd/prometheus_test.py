@@ -50,7 +50,7 @@ class Scraped(OperatedCase):
             wait_for(lambda: {(alert, self.http[name]) for alert, name in alerts} <= self.firing(), self.firing)
             print(f"{alerts} after {time.monotonic() - begun:.0f} s")
         self.delay_syncs("n1", 500)
-        # That is less than SIZING.md plans, and more than the alarm NOSPACE needs.
+        # 140 MiB stay free: less than SIZING.md plans, but enough to avoid the alarm NOSPACE.
         self.sh("fallocate -l $(($(df -B1 --output=avail n3.data | tail -1) - 140 * 1024 * 1024)) n3.data/filler")
         raises(("KvbusSlowDisk", "n1"), ("KvbusDiskNearlyFull", "n3"))
         self.assertEqual(self.firing(), {("KvbusSlowDisk", self.http["n1"]), ("KvbusDiskNearlyFull", self.http["n3"])})
