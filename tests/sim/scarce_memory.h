@@ -32,7 +32,12 @@ class ScarceMemory final : public node::ProcessMemory {
 
     [[nodiscard]] std::uint64_t measure(std::uint64_t /*in_use*/, bool /*is_under_pressure*/) override {
         if (agenda_.now() - Instant{} >= std::chrono::microseconds{plan_.duration_us}) return 0;
-        if (random_.chance(0.1)) left_ = random_.between(1, headroom);
+        if (agenda_.now() >= next_change_) {
+            left_ = random_.between(1, headroom);
+            // The history yields only to a pressure that has lasted for seconds.
+            const std::uint64_t lasts_ms_max = random_.chance(0.05) ? 8000 : 100;
+            next_change_ = agenda_.now() + std::chrono::milliseconds{random_.below(lasts_ms_max)};
+        }
         return ceiling - left_;
     }
     void return_freed() override {}
@@ -45,6 +50,7 @@ class ScarceMemory final : public node::ProcessMemory {
     const Agenda& agenda_;
     Random random_;
     std::uint64_t left_ = headroom;
+    Instant next_change_;
 };
 
 }  // namespace kvbus::sim
