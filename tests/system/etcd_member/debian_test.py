@@ -30,9 +30,8 @@ class DebiansUnit(unittest.TestCase):
         machine.sh(f"apt-get install -y --no-install-recommends ./*.deb; echo '{DEFAULTS}' >> /etc/default/etcd; systemctl restart etcd")
         machine.sh(f"{CTL} put key value; systemctl stop etcd")
 
-        machine.sh("dpkg-divert --rename --divert /usr/bin/etcd.original /usr/bin/etcd; ln -s kvbus-etcd /usr/bin/etcd; ! systemctl start etcd")
-        commands = machine.sh("journalctl --sync; journalctl -u etcd -o cat | grep -E '^ *(kvctl|mv) '")
-        machine.sh(f"{commands}\nchown -R etcd: /var/lib/etcd; systemctl start etcd")
+        machine.sh("dpkg-divert --rename --divert /usr/bin/etcd.original /usr/bin/etcd; ln -s kvbus-etcd /usr/bin/etcd; systemctl start etcd")
+        self.assertIn("takes over from etcd", machine.sh("journalctl --sync; journalctl -u etcd -o cat"))
         self.assertEqual(machine.sh(f"{CTL} get key; systemctl status etcd | grep -cE '[0-9] /usr/bin/(etcd|kv)'"), "key\nvalue\n1")
         self.assertIn("leader", machine.sh("systemctl show etcd --value -p StatusText"))
 
