@@ -167,7 +167,7 @@ class EtcdCase(Cluster, unittest.TestCase):
         self.addCleanup(connection.close)
         return connection
 
-    def open(self, path, body, node="n1", **headers):
+    def open(self, path, body, node="n1", connection=None, **headers):
         def post(connection):
             connection.request("POST", f"/v3/{path}", body if isinstance(body, str) else json.dumps(body), headers)
             return connection.getresponse()
@@ -177,19 +177,23 @@ class EtcdCase(Cluster, unittest.TestCase):
                 post(connection)
 
         self.give_up_elsewhere(node, first_attempt)
-        return post(self.connect(node))
+        return post(connection or self.connect(node))
+
+    def status_and_reply(self, path, body, node="n1", **headers):
+        """Closes its connection, because a long test makes more calls than a process has descriptors."""
+        with closing(self.connect(node)) as connection:
+            response = self.open(path, body, node, connection, **headers)
+            return response.status, json.load(response)
 
     def call(self, path, body, **options):
-        response = self.open(path, body, **options)
-        reply = json.load(response)
-        self.assertEqual(response.status, 200, reply)
+        status, reply = self.status_and_reply(path, body, **options)
+        self.assertEqual(status, 200, reply)
         return reply
 
     def refusal(self, path, body, **options):
         """Returns the HTTP status, the gRPC code and the text."""
-        response = self.open(path, body, **options)
-        reply = json.load(response)
-        return response.status, reply["code"], reply["error"]
+        status, reply = self.status_and_reply(path, body, **options)
+        return status, reply["code"], reply["error"]
 
     def put(self, key, value, **options):
         return int(self.call("kv/put", {"key": b64(key), "value": b64(value)}, **options)["header"]["revision"])
