@@ -27,7 +27,7 @@ using Settings = std::vector<std::pair<std::string, std::uint64_t>>;
 
 constexpr Duration shrink_at_once_max = 120s;
 constexpr SeedRange seeds_for_mutants{1, 100'000};
-constexpr SeedRange seeds_for_kept_plans{1, 100};
+constexpr SeedRange seeds_for_kept_plans{1, 1000};  // as ctest gives them
 
 SeedRange seeds_of(const Options& options) {
     if (options.seeds) return *options.seeds;

@@ -124,7 +124,7 @@ void add_options(CLI::App& app, Options& options, OptionWords& words) {
     app.add_option("--mutant", options.mutant, "Run with this bug built in: is it found?")->type_name("NAME");
     app.add_flag("--mutants", options.all_mutants, "All mutants, one after the other");
     app.add_option("--plans", options.plans,
-                   "With --mutants: first the plans in DIR that name the mutant, each with 100 seeds")
+                   "With --mutants: first the plans in DIR that name the mutant, each with 1000 seeds")
         ->type_name("DIR");
     app.add_flag("--list-mutants", options.list_mutants,
                  "Print what each mutant does wrong, and run nothing");
