@@ -103,6 +103,7 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m unittest packages.arm64_test'
     'bin/kvsim --minimum-sim-hours 1000 --coverage'
     'bin/kvsim --mutants --plans ../tests/sim/plans'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_deployments.kubeadm_runs_test'
 )
 
 # long_tests WORD: in the build directory.
@@ -120,7 +121,7 @@ long_tests() {
     [[ ! ${chosen[*]} =~ browser|page_test|console|undo.kubernetes ]] || install_packages chromium chromium-driver python3-selenium
     [[ ! ${chosen[*]} =~ systemd|debian_test ]] || install_packages debootstrap systemd-container
     [[ ! ${chosen[*]} =~ etcd_member|undo ]] || install_packages python3-yaml jsonnet time
-    [[ ${chosen[*]} != *kubelet* ]] || install_packages qemu-system-x86 e2fsprogs python3-yaml "${packages_to_bundle[@]}"
+    [[ ! ${chosen[*]} =~ kubelet|kubeadm_runs ]] || install_packages qemu-system-x86 e2fsprogs python3-yaml "${packages_to_bundle[@]}"
     [[ ! ${chosen[*]} =~ kubernetes_storage|end_to_end ]] || install_packages xz-utils debian-archive-keyring
     [[ ${chosen[*]} != *manual.clients* ]] || command -v npm >/dev/null || install_packages npm
     if [[ ${chosen[*]} =~ etcd|migration|clients|undo|small_disk|backups|overload|catch_up|offsite ]]; then

@@ -9,12 +9,12 @@ import unittest
 import yaml
 
 from etcd_api.fixture import EtcdCase
-from etcd_deployments.kubelet_guest import ADDRESS, SOURCE, Guest, busybox, install
+from etcd_deployments.kubelet_guest import CRI_SOCKET, SOURCE, Guest, GuestRoot, image_name, install
 from etcd_member.kubernetes import kubernetes_program
 from harness.cluster import BUILD
 
 ETCD, KVBUS = ("localhost/etcd", "3.5.30-0"), ("localhost/kvbus", "3.6.0-kvbus")  # kubeadm chooses flags by the tag
-PAUSE = "localhost/pause:1"
+ADDRESS = "10.0.0.1"
 LIMIT_MIB = 192
 PKI = "/etc/kubernetes/pki"
 MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
@@ -22,15 +22,10 @@ API = f"curl -fsS --cacert {PKI}/ca.crt --cert /admin.pem -H 'Content-Type: appl
 MAPS = f"{API}/api/v1/namespaces/default/configmaps"
 ETCD_CURL = f"curl -sS --cacert {PKI}/etcd/ca.crt --cert {PKI}/apiserver-etcd-client.crt --key {PKI}/apiserver-etcd-client.key"
 
-CONTAINERD = f'version = 2\n[plugins."io.containerd.grpc.v1.cri"]\nsandbox_image = "{PAUSE}"\n'
 KUBELET = {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "staticPodPath": os.path.dirname(MANIFEST),
-           "containerRuntimeEndpoint": "unix:///run/containerd/containerd.sock", "cgroupDriver": "cgroupfs", "enableServer": False,
+           "containerRuntimeEndpoint": CRI_SOCKET, "cgroupDriver": "cgroupfs", "enableServer": False,
            "address": "127.0.0.1", "readOnlyPort": 10255, "makeIPTablesUtilChains": False, "localStorageCapacityIsolation": False,
            "authentication": {"webhook": {"enabled": False}}, "authorization": {"mode": "AlwaysAllow"}}
-
-
-def image_name(repository, tag):
-    return f"{repository}/etcd:{tag}"
 
 
 def container_of(pod):
@@ -39,25 +34,12 @@ def container_of(pod):
 
 @unittest.skipUnless(os.geteuid() == 0, "kubeadm's --rootfs needs root")
 class Kubelet(EtcdCase):
-    def make_image(self, name, program, *command):
-        install(program, self.dir / "layer")
-        self.sh(f"""umoci init --layout layout; umoci new --image layout:1; umoci insert --image layout:1 layer /
-                    umoci config --image layout:1 --config.env PATH=/usr/local/bin {' '.join(f'--config.cmd {word}' for word in command)}
-                    skopeo copy -q oci:layout:1 docker-archive:root/images/{program.name}.tar:{name}; rm -r layer layout""")
-
-    def make_images(self):
-        subprocess.run([SOURCE / "deploy/bundle/make_bundles.sh", BUILD, self.dir], check=True)
-        subprocess.run([SOURCE / "tools/comparison/fetch_reference_etcd", BUILD / "reference-etcd"], check=True)
-        self.sh(f"skopeo copy -q oci-archive:kvbus-etcd-oci.tar docker-archive:root/images/kvbus.tar:{image_name(*KVBUS)}")
-        self.make_image(image_name(*ETCD), BUILD / "reference-etcd/usr/bin/etcd", "etcd")
-        self.make_image(PAUSE, busybox(), "busybox", "sleep", "inf")
-
     def kubeadm(self, image, *phases):
         """Returns etcd's manifest, with a memory limit."""
-        kubeadm, root = kubernetes_program("kubeadm"), self.guest.root
+        kubeadm, root = kubernetes_program("kubeadm"), self.root.path
         (root / "kubeadm.yml").write_text(yaml.safe_dump_all([
             {"apiVersion": "kubeadm.k8s.io/v1beta4", "kind": "InitConfiguration", "localAPIEndpoint": {"advertiseAddress": ADDRESS},
-             "nodeRegistration": {"name": "cp1", "criSocket": KUBELET["containerRuntimeEndpoint"]}},
+             "nodeRegistration": {"name": "cp1", "criSocket": CRI_SOCKET}},
             {"apiVersion": "kubeadm.k8s.io/v1beta4", "kind": "ClusterConfiguration", "kubernetesVersion": self.sh(f"{kubeadm} version -o short").strip(),
              "etcd": {"local": {"imageRepository": image[0], "imageTag": image[1]}}}]))
         for phase in (*phases, "etcd local"):
@@ -67,7 +49,7 @@ class Kubelet(EtcdCase):
         return pod
 
     def take_manifest(self, name):
-        path = self.guest.root / f"etc/kubernetes/manifests/{name}.yaml"
+        path = self.root.path / f"etc/kubernetes/manifests/{name}.yaml"
         pod = yaml.safe_load(path.read_text())
         path.unlink()
         return pod
@@ -75,20 +57,19 @@ class Kubelet(EtcdCase):
     def setUp(self):
         super().setUp()
         self.guest = guest = Guest(self)
-        self.make_images()
+        self.root = root = GuestRoot(self)
+        subprocess.run([SOURCE / "tools/comparison/fetch_reference_etcd", BUILD / "reference-etcd"], check=True)
+        root.add_image(image_name(*ETCD), BUILD / "reference-etcd/usr/bin/etcd", "etcd")
+        root.add_kvbus_image(image_name(*KVBUS))
         self.etcd_pod = self.kubeadm(ETCD, "certs all", "kubeconfig super-admin", "control-plane apiserver")
         self.kvbus_pod = self.kubeadm(KVBUS)
         self.apiserver = shlex.join(container_of(self.take_manifest("kube-apiserver"))["command"])
-        admin = yaml.safe_load((guest.root / "etc/kubernetes/super-admin.conf").read_text())["users"][0]["user"]
-        (guest.root / "admin.pem").write_bytes(b"".join(base64.b64decode(admin[f"client-{part}-data"]) for part in ("certificate", "key")))
-        (guest.root / "containerd.toml").write_text(CONTAINERD)
-        (guest.root / "kubelet.yml").write_text(yaml.safe_dump(KUBELET))
+        admin = yaml.safe_load((root.path / "etc/kubernetes/super-admin.conf").read_text())["users"][0]["user"]
+        (root.path / "admin.pem").write_bytes(b"".join(base64.b64decode(admin[f"client-{part}-data"]) for part in ("certificate", "key")))
+        (root.path / "kubelet.yml").write_text(yaml.safe_dump(KUBELET))
         for name in ("kubelet", "kube-apiserver"):
-            install(kubernetes_program(name), guest.root)
-        guest.boot()
-        guest.background("containerd", "containerd --config /containerd.toml")
-        guest.eventually("containerd", "ctr version")
-        guest.sh("for image in /images/*; do ctr -n k8s.io images import $image; done")
+            install(kubernetes_program(name), root.path)
+        guest.boot(root)
         guest.background("events", "ctr -n k8s.io events")
         guest.background("kubelet", f"kubelet --config /kubelet.yml --node-ip {ADDRESS}")
 
