@@ -15,7 +15,7 @@ LOADER = "/lib64/ld-linux-x86-64.so.2"
 PAUSE = "localhost/pause:1"
 CRI_SOCKET = "unix:///run/containerd/containerd.sock"
 MODULES = "overlay virtio_ring virtio virtio_pci_modern_dev virtio_pci_legacy_dev virtio_pci failover net_failover virtio_net".split()
-GUEST_PATIENCE = 1800  # seconds; emulation is over ten times slower than the host
+GUEST_PATIENCE = 900  # seconds; emulation is over ten times slower than the host
 
 # The kernel's command line sets `name` and `address`. The second serial port takes one script a line, in base64.
 INIT = f"""#!/bin/busybox sh
