@@ -70,7 +70,8 @@ class PowerCuts(MemberCase):
                 self.check_database(expected)
                 member = self.run_member("m1", f"--data-dir={DATA}", *flags, wait=False)
                 wait_for(lambda member=member: member.poll() is not None or READY in self.log("m1")[self.log_starts["m1"]:], self.logs)
-                self.assertIsNone(member.poll(), self.logs() + self.sh("find disk"))
+                if member.poll() is not None:  # find would fail on the files that a running member renames.
+                    self.fail(self.logs() + self.sh("find disk"))
                 self.assertLessEqual(set(expected), set(self.keys("m1")))
             self.kill("m1")
 
