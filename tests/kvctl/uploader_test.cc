@@ -5,6 +5,7 @@
 
 #include "base/random.h"
 #include "client/extensions.h"
+#include "kvctl/faulty_store.h"
 #include "kvctl/offsite/age/keys.h"
 #include "kvctl/offsite/restore/state.h"
 #include "kvctl/served_nodes.h"
@@ -14,58 +15,6 @@ namespace kvbus::kvctl::offsite {
 namespace {
 
 using namespace std::chrono_literals;
-
-// A directory whose requests are recorded, and may fail.
-class FaultyStore final : public Store {
-  public:
-    explicit FaultyStore(const std::string& path) : files_(directory_store(path)) {}
-
-    // A request reads like "put FOLDER/log/NAME". Those that contain both texts fail from now on.
-    void fail(std::string verb, std::string folder, Code code = Code::unavailable) {
-        const std::lock_guard lock(mutex_);
-        fault_ = {std::move(verb), std::move(folder), code};
-    }
-    void heal() { fail("nothing", ""); }
-    [[nodiscard]] std::vector<std::string> requests(const std::string& verb, const std::string& folder) {
-        const std::lock_guard lock(mutex_);
-        std::vector<std::string> found;
-        for (const std::string& request : requests_)
-            if (Fault{verb, folder}.matches(request)) found.push_back(request);
-        return found;
-    }
-
-    Result<void> put(const std::string& name, std::string_view bytes) override {
-        const Result<void> allowed = note("put " + name);
-        return allowed ? files_->put(name, bytes) : allowed;
-    }
-    Result<std::string> get(const std::string& name) override { return files_->get(name); }
-    Result<void> remove(const std::string& name) override { return files_->remove(name); }
-    Result<void> list(const std::string& folder, const std::string& after, const Visit& visit) override {
-        const Result<void> allowed = note("list " + folder);
-        return allowed ? files_->list(folder, after, visit) : allowed;
-    }
-
-  private:
-    struct Fault {
-        std::string verb = "nothing", folder;
-        Code code = Code::ok;
-
-        [[nodiscard]] bool matches(const std::string& request) const {
-            return request.starts_with(verb) && request.find(folder) != std::string::npos;
-        }
-    };
-
-    Result<void> note(const std::string& request) {
-        const std::lock_guard lock(mutex_);
-        requests_.push_back(request);
-        return fault_.matches(request) ? Error{fault_.code, "the store fails"} : Result<void>{};
-    }
-
-    const std::unique_ptr<Store> files_;
-    std::mutex mutex_;
-    Fault fault_;
-    std::vector<std::string> requests_;
-};
 
 class Uploads : public testing::Test {
   protected:
@@ -144,12 +93,19 @@ class Uploads : public testing::Test {
             return Error{code, "the member refuses"};
         });
     }
+    void await_log_reads(int count) {
+        nodes.intercept([this](int, const wire::Request& request) -> std::optional<Error> {
+            if (std::holds_alternative<wire::LogRequest>(request.body)) ++log_reads;
+            return {};
+        });
+        await([=, this] { return log_reads >= count; });
+    }
     void await_refusals(int more) {
         await([this, count = refusals + more] { return refusals >= count; });
     }
 
     storage::TempDir dir;
-    std::atomic<int> refusals = 0;
+    std::atomic<int> refusals = 0, log_reads = 0;
     ServedNodes nodes{3, {.founding_id = 1}};
     const wire::LogPiece cluster = *client::read_log(*nodes.client, "", {});
     std::uint64_t founding = cluster.founding;
@@ -356,6 +312,22 @@ TEST_F(Uploads, ABaseIsRenewedAfterADayEvenIfTheUploaderWasRestarted) {
     ASSERT_EQ(bases().size(), 2U);
     EXPECT_FALSE(bases()[1].starts_chain);
     expect_restores();
+}
+
+TEST_F(Uploads, ABaseWaitsForTheLogBeforeItUnlessThatFails) {
+    stop_after_one_segment();
+    move_base_in_time(-24h);
+    nodes.put("key", "another value");
+    store->hold(log_folder);
+    start();
+    await_log_reads(200);  // Meanwhile the base is read from a member.
+    EXPECT_EQ(bases().size(), 1U);
+    store->fail("put", log_folder);
+    store->hold("nothing");
+    await_bases(2);
+    store->heal();
+    await_copied();
+    EXPECT_EQ(verify_copy(dir.path(), {}).errors, std::vector<std::string>());
 }
 
 TEST_F(Uploads, AnOldBaseOfAnUnchangedStateIsNotRenewed) {

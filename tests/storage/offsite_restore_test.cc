@@ -179,6 +179,27 @@ TEST_F(OffsiteRestore, ABaseThatNoLogLeadsToShowsTheGap) {
     EXPECT_EQ(at_revision(6), "1/6");
 }
 
+TEST_F(OffsiteRestore, AnUploaderMaySendABaseBeforeItNoticesThatItHasFallenBehind) {
+    write_through(present, 4);
+    write_through(present, 6, false);
+    add_base(present);
+    write_through(present, 8, false);
+    add_base(present, true);
+    write_through(present, 9);
+    EXPECT_EQ(verified(), "Verified 3 bases and the log after each\n");
+    EXPECT_THAT(at_revision(5), HasSubstr("entries from 5 to 6"));
+}
+
+TEST_F(OffsiteRestore, ALaterChainDoesNotExcuseAGapThatTheLogContinuesAfter) {
+    write_through(present, 4);
+    write_through(present, 6, false);
+    add_base(present);
+    write_through(present, 7);
+    write_through(present, 8, false);
+    add_base(present, true);
+    EXPECT_THAT(verified(), HasSubstr("entries from 5 to 6"));
+}
+
 TEST_F(OffsiteRestore, AnotherUploadersSegmentReplacesADamagedOne) {
     const std::string segment = write_through(present, 4);
     write_through(present, 6);

@@ -227,6 +227,16 @@ Result<LoadedBackup> replay_from(const Source& source, const Base& base, LoadedB
     return with_canonical_head(std::move(replay.state()), replay.place());
 }
 
+// Whether the log of a chain ends at `end` because the uploader has given that chain up. It may have sent
+// further bases of the chain before it noticed that the members had dropped the next entry.
+bool was_given_up(const Source& source, const Base& base, Index end, std::span<const Segment> segments) {
+    const auto restart = std::ranges::find_if(
+        source.bases, [&](const Base& later) { return later.starts_chain && later.time > base.time; });
+    return restart != source.bases.end() && std::ranges::none_of(segments, [&](const Segment& segment) {
+               return segment.last.index > end && segment.after.index < restart->place.index;
+           });
+}
+
 // Returns what is wrong between a base and the next one.
 Result<void> verify_link(const Source& source, const Base& base, const Base* next,
                          std::span<const Segment> segments, std::optional<std::uint64_t>& replayed_hash) {
@@ -242,9 +252,10 @@ Result<void> verify_link(const Source& source, const Base& base, const Base* nex
         return is_damage(replayed.error()) ? replay.ends_here(replayed.error().message) : replayed.error();
     if (leads_to_next && replay.place() == next->place) replayed_hash = replay.state().machine.state_hash();
     const std::optional<Error> gap = replay.is_at_target() ? std::nullopt : replay.gap(segments, base);
-    if (gap && (next == nullptr || leads_to_next)) return *gap;
-    if (gap)
-        write_warning("the uploader could not keep up until " + utc_text(next->time) + ": " + gap->message);
+    if (!gap) return {};
+    if (next == nullptr) return *gap;
+    if (leads_to_next && !was_given_up(source, base, replay.place().index, segments)) return *gap;
+    write_warning("the uploader could not keep up until " + utc_text(next->time) + ": " + gap->message);
     return {};
 }
 

@@ -176,6 +176,7 @@ void Uploader::read_log() {
         if (!piece) warn("cannot read the cluster's log: " + piece.error().message);
 
         lock.lock();
+        is_reader_failing_ = !piece;
         if (next_start_) continue;
         read_through_ = builder->last().index;
         if (complete_until && builder->empty())
@@ -244,7 +245,7 @@ Result<void> Uploader::check_repository() {
     if (is_broken || has_other_keys) {
         is_reading_ = has_base_ = false;
     } else if (!is_reading && last_base_.parts == 0) {
-        next_start_ = end;
+        next_start_ = sent_through_ = end;
         is_reading_ = has_base_ = true;
         last_base_ = *base;
         last_base_at_ =
@@ -263,6 +264,18 @@ std::vector<std::string> Uploader::endpoints_with(Index applied) const {
         return status && status->applied >= applied.value;
     });
     return usable;
+}
+
+// A complete base without the log before it looks like a copy that has lost objects, and the next uploader
+// would not fill the gap. If the log makes no progress, though, the base may be the only copy of its writes.
+void Uploader::wait_for_log(Index through) {
+    const auto is_on_its_way = [&] {
+        const std::lock_guard lock(mutex_);
+        const bool is_sent = sent_through_ && sent_through_->index >= through;
+        return !is_sent && is_reading_ && !is_reader_failing_ && !is_sender_failing_;
+    };
+    while (is_on_its_way())
+        if (!pause(options_.interval / reads_per_interval)) return;
 }
 
 Result<void> Uploader::copy_base(bool starts_chain, Index at_least) {
@@ -308,6 +321,7 @@ Result<void> Uploader::copy_base(bool starts_chain, Index at_least) {
     Result<void> copied =
         client::stream_backup(client_, at_least, {begin, append},
                               {.endpoints = endpoints, .cancelled = [this] { return is_stopping_.load(); }});
+    if (copied && !starts_chain) wait_for_log(base.place.index);
     if (copied) copied = send_part(true);
     if (!copied) return copied;
 

@@ -74,6 +74,7 @@ class Uploader {
     [[nodiscard]] bool begins_check();
     [[nodiscard]] Result<void> check_repository();
     [[nodiscard]] std::vector<std::string> endpoints_with(Index applied) const;
+    void wait_for_log(Index through);
     [[nodiscard]] Result<void> copy_base(bool starts_chain, Index at_least);
 
     [[nodiscard]] std::string encrypted(std::string plain) const;
@@ -109,6 +110,7 @@ class Uploader {
     std::uint64_t bytes_since_base_ = 0;
     std::optional<Instant> sent_until_;  // As Standing::complete_until, if the chain has a base.
     std::optional<Instant> complete_until_;
+    bool is_reader_failing_ = false;
     bool is_sender_failing_ = false;
     bool is_base_failing_ = false;
     bool hurries_ = false;
