@@ -21,6 +21,7 @@ from undo.control_plane import ControlPlaneCase, manifest, manuals_command
 MISTAKES, SEED = int(os.environ.get("KVBUS_TEST_MISTAKES", 0)), int(os.environ.get("KVBUS_TEST_SEED", 1))
 SERVERS_ANNOTATIONS = ("deployment.kubernetes.io/revision", "deprecated.daemonset.template.generation")
 BUSY_NAMESPACES = ("kube-system", *SHOPS, "ops")
+TEARDOWN_PAUSE_SECONDS = 5  # deploy/UNDO.md
 
 
 def without_servers_fields(item):
@@ -186,7 +187,8 @@ class Mistakes(ControlPlaneCase):
         wait_for(lambda: not unnamed(), lambda: f"{unnamed()}\n{rows}\n{said}")
         self.settled_state()
         self.assertEqual(unnamed(), {}, said)
-        self.sh("kubectl delete pvc -A --field-selector metadata.name=surplus")
+        if "surplus" in self.sh("kubectl delete pvc -A --field-selector metadata.name=surplus"):
+            time.sleep(TEARDOWN_PAUSE_SECONDS)  # Otherwise this deletion is part of a teardown that follows.
         return is_complete
 
     def test_each_mistake_is_undone_by_its_row(self):
