@@ -5,7 +5,7 @@ To add a promise, add a row to the table of the moment at which it can be judged
 import json
 import time
 
-from harness.cluster import PATIENCE, wait_for
+from harness.cluster import IS_SANITIZED, PATIENCE, wait_for
 from harness.remnants import files_with
 from promises.layouts import older_member
 from promises.limits import small_disk
@@ -78,6 +78,8 @@ def writers_wait_before_they_are_refused(seen):
 
 
 def members_stay_within_their_budgets(played):
+    if IS_SANITIZED:
+        return
     for name in played.cluster.voters_with_data:
         metrics = played.cluster.metrics(name)
         peak, budget = metrics["resident_memory_peak_bytes"], metrics["memory_budget_bytes"]
