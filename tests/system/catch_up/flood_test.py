@@ -2,7 +2,7 @@
 from catch_up.fixture import revision_at
 from conditions.forms import answer, wait_until_ready
 from harness.bulk_writer import BulkWriter
-from harness.cluster import wait_for
+from harness.cluster import IS_SANITIZED, wait_for
 from overload.fixture import OverloadCase, names_of
 from overload.resources import limit_link_to, limit_links
 from witness.fixture import SlowDisks, assert_has_keys, is_released
@@ -36,6 +36,10 @@ class EndlessFlood(FloodCase):
         client = self.client(self.leading)
         learner = int(answer(self, client, "MemberAdd", peerURLs=[learner_url], isLearner=True)["member"]["ID"])
         self.run_member("m4", *self.first_start("m4", self.ports), "--initial-cluster-state=existing", wait=False)
+        if IS_SANITIZED:  # A slow start leaves a large backlog, to which the writers may add three times as much.
+            self.wait_for_log("m4", "the members are")
+            for _ in range(3 * len(flood.acknowledged) // BACKLOG_PUTS):
+                self.await_puts(flood, BACKLOG_PUTS)
         self.eventually(f"etcdctl --endpoints {self.endpoint(self.leading)} member promote {learner:x}")
         wait_until_ready(self, "m4")
         self.await_puts(flood, BACKLOG_PUTS)

@@ -9,7 +9,7 @@ from overload.resources import limit_links
 
 class Waiting(OverloadCase):
     def serve_all(self, budget_mib, megabits, calls, value_bytes, seconds, connections=1):
-        self.start_cluster(f"--memory-budget={budget_mib}MiB")
+        self.start_cluster(f"--memory-budget={budget_mib * (4 if IS_SANITIZED else 1)}MiB")
         limit_links(self, megabits * (MEMBERS - 1))
         endpoint = self.endpoint(self.leading)
         quiet = Load(endpoint, f"mixed:10:{seconds}", timeout_ms=20_000)
