@@ -93,12 +93,12 @@ class Uploads : public testing::Test {
             return Error{code, "the member refuses"};
         });
     }
-    void await_log_reads(int count) {
+    void count_log_reads_after_a_snapshot() {
         nodes.intercept([this](int, const wire::Request& request) -> std::optional<Error> {
-            if (std::holds_alternative<wire::LogRequest>(request.body)) ++log_reads;
+            if (std::holds_alternative<wire::SnapshotChunkRequest>(request.body)) has_read_snapshot = true;
+            if (has_read_snapshot && std::holds_alternative<wire::LogRequest>(request.body)) ++log_reads;
             return {};
         });
-        await([=, this] { return log_reads >= count; });
     }
     void await_refusals(int more) {
         await([this, count = refusals + more] { return refusals >= count; });
@@ -106,6 +106,7 @@ class Uploads : public testing::Test {
 
     storage::TempDir dir;
     std::atomic<int> refusals = 0, log_reads = 0;
+    std::atomic<bool> has_read_snapshot = false;
     ServedNodes nodes{3, {.founding_id = 1}};
     const wire::LogPiece cluster = *client::read_log(*nodes.client, "", {});
     std::uint64_t founding = cluster.founding;
@@ -319,8 +320,9 @@ TEST_F(Uploads, ABaseWaitsForTheLogBeforeItUnlessThatFails) {
     move_base_in_time(-24h);
     nodes.put("key", "another value");
     store->hold(log_folder);
+    count_log_reads_after_a_snapshot();
     start();
-    await_log_reads(200);  // Meanwhile the base is read from a member.
+    await([&] { return log_reads >= 200; });  // A base that did not wait would be complete by now.
     EXPECT_EQ(bases().size(), 1U);
     store->fail("put", log_folder);
     store->hold("nothing");
